@@ -35,9 +35,9 @@ import org.slf4j.Logger;
  *
  * <p>Names can be reused, so a request carries a {@code memberId}: the {@linkplain Roster#latestId
  * latest ID} with that name when the request was first made, or 0 if there was none or the sender's
- * release predates that field. A late retry then cannot affect a newer member with the same name.
- * A change that can be reverted also carries {@code nextRevision}: one more than the revision of
- * the roster at that time, or 0.
+ * release predates that field. A late retry then cannot affect a newer member with the same name. A
+ * change that can be reverted also carries {@code nextRevision}: one more than the revision of the
+ * roster at that time, or 0.
  */
 public final class MemberChanges {
   private static final Logger log = QueuedLog.of(MemberChanges.class);

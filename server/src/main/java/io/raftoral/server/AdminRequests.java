@@ -159,7 +159,11 @@ final class AdminRequests {
 
     private void onRosterFetched(Roster roster, @Nullable Throwable failure) {
       if (failure == null) {
-        request = request.toBuilder().setMemberId(roster.latestId(request.getName())).setNextRevision(roster.revision() + 1).build();
+        request =
+            request.toBuilder()
+                .setMemberId(roster.latestId(request.getName()))
+                .setNextRevision(roster.revision() + 1)
+                .build();
         needsMemberId = false;
       } else {
         lastProblem = String.valueOf(PeerClient.unwrap(failure).getMessage());
@@ -269,7 +273,10 @@ final class AdminRequests {
           ok(changes.add(name, request.getMemberId(), request.getAddress(), false));
       case KIND_PROMOTE -> ok(changes.promote(name));
       case KIND_REMOVE -> ok(changes.remove(name, request.getMemberId()));
-      case KIND_MOVE -> ok(changes.move(name, request.getMemberId(), request.getNextRevision(), request.getAddress()));
+      case KIND_MOVE ->
+          ok(
+              changes.move(
+                  name, request.getMemberId(), request.getNextRevision(), request.getAddress()));
       case KIND_TRANSFER_LEADERSHIP -> transferLeadership(name);
       case KIND_UNSPECIFIED, UNRECOGNIZED ->
           invalid("the leader's release does not support this request");

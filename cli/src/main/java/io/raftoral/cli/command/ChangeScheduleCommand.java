@@ -124,7 +124,8 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
         throw new UsageException(
             "--from must be before --to, but " + first + " is not before " + end);
       }
-      report = ScheduleStarts.backfill(cluster, (ProtocolSchedules) schedules, id, first, end, confirm);
+      report =
+          ScheduleStarts.backfill(cluster, (ProtocolSchedules) schedules, id, first, end, confirm);
       Instant now = Instant.now();
       return "is backfilling from "
           + Times.seconds(first)

@@ -152,6 +152,8 @@ public final class CommandFailures {
   }
 
   static String oneLine(@Nullable String message) {
-    return Answer.Refused.elide(String.valueOf(message)).strip().replaceAll("\\s*[\\r\\n]+\\s*", "; ");
+    return Answer.Refused.elide(String.valueOf(message))
+        .strip()
+        .replaceAll("\\s*[\\r\\n]+\\s*", "; ");
   }
 }

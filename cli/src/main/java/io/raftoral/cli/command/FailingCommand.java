@@ -120,7 +120,10 @@ final class FailingCommand implements Callable<Integer> {
       if (group.isBug()) {
         screen.line("  repair  deploy a fix, or let the exception through:", Tone.FAINT);
         screen.line(
-            "          raftoral workflow fail-steps" + type + " --failing " + ShellWords.printable(cause),
+            "          raftoral workflow fail-steps"
+                + type
+                + " --failing "
+                + ShellWords.printable(cause),
             Tone.FAINT);
       } else if (group.messages().size() > 1) {
         for (FailingStepGroup.Message each : group.messages()) {

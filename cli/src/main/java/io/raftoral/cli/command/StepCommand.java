@@ -111,7 +111,9 @@ abstract class StepCommand implements Callable<Integer> {
       cluster.failStep(id, step, requestId);
       return new Decision(
           true,
-          (step.startsWith("#") ? "continues with the exception of " : "receives the last failure of ")
+          (step.startsWith("#")
+                  ? "continues with the exception of "
+                  : "receives the last failure of ")
               + step,
           "");
     }

@@ -13,6 +13,7 @@ class DurationArgumentTest {
     assertThat(argument.convert("1m")).hasMinutes(1);
     assertThatThrownBy(() -> argument.convert("1M")).hasMessageContaining("write 30d, or 1m");
     assertThatThrownBy(() -> Times.argument("--from", "2M")).hasMessageContaining("2M");
-    assertThatThrownBy(() -> new PutQueueCommand.RateArgument().convert("5/3M")).hasMessageContaining("3M");
+    assertThatThrownBy(() -> new PutQueueCommand.RateArgument().convert("5/3M"))
+        .hasMessageContaining("3M");
   }
 }

@@ -187,21 +187,29 @@ class FailingCommandTest {
           .untilAsserted(() -> {
             assertThat(workflow("list", "--where", "#failing=" + group).out()).contains(ids);
             assertThat(
-                    registry.get("raftoral.engine.steps.waiting").tag("effect", "#code").gauge().value())
+                    registry
+                        .get("raftoral.engine.steps.waiting")
+                        .tag("effect", "#code")
+                        .gauge()
+                        .value())
                 .isEqualTo(3);
           });
       assertThat(workflow("failing").out())
-          .contains("step " + group, "blocked by a bug", "fail-steps --type order --failing '#code");
+          .contains(
+              "step " + group, "blocked by a bug", "fail-steps --type order --failing '#code");
 
       assertThat(workflow("fail-step", "bug-1", "#code").out())
           .isEqualTo("bug-1 continues with the exception of #code\n");
-      assertThat(workflow("fail-steps", "--type=order", "--failing=" + group, "--rate=unlimited").out())
+      assertThat(
+              workflow("fail-steps", "--type=order", "--failing=" + group, "--rate=unlimited")
+                  .out())
           .startsWith("Failed 2 of ");
       await()
           .atMost(Duration.ofMinutes(1))
           .until(() ->
               ids.stream()
-                  .allMatch(id -> node.client().describe(id).summary().status() == RunStatus.FAILED));
+                  .allMatch(
+                      id -> node.client().describe(id).summary().status() == RunStatus.FAILED));
     } finally {
       for (String id : ids) {
         if (!node.client().describe(id).summary().status().ended()) {

@@ -213,8 +213,7 @@ interface WorkflowsPage {
 
   default void schedule(RaftoralClient client, String input, Instant monday, Instant friday) {
     Schedules schedules = client.schedules();
-    ScheduleOptions options =
-        ScheduleOptions.DEFAULT.withRunTimeout(Duration.ofHours(4));
+    ScheduleOptions options = ScheduleOptions.DEFAULT.withRunTimeout(Duration.ofHours(4));
     schedules.put(
         "report",
         ScheduleTiming.cron("0 6 * * MON-FRI", ZoneId.of("Europe/Paris")),

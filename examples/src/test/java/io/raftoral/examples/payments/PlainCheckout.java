@@ -18,16 +18,38 @@ final class PlainCheckout {
     var status = ctx.replicated("status", String.class, "UNPAID");
     Duration timeout = Duration.ofSeconds(10);
     return ctx.saga(saga -> {
-    String id = saga.step(
-        ctx.sideEffect("create", String.class, call -> payments.create(order, call.idempotencyKey()))
-            .notOn(List.of(PaymentRejectedException.class)).withTimeout(timeout)::call,
-        created -> {
-          ctx.sideEffect("cancelOrRefund", Void.class, call -> { payments.cancelOrRefund(created, call.idempotencyKey()); return null; })
-              .withTimeout(timeout).call();
-          status.set("UNPAID");
-        });
-    saga.step(ctx.sideEffect("confirm", Void.class, call -> { payments.confirm(id, call.idempotencyKey()); return null; })
-        .notOn(List.of(PaymentRejectedException.class)).withTimeout(timeout)::call);
+      String id =
+          saga.step(
+              ctx.sideEffect(
+                          "create",
+                          String.class,
+                          call -> payments.create(order, call.idempotencyKey()))
+                      .notOn(List.of(PaymentRejectedException.class))
+                      .withTimeout(timeout)
+                  ::call,
+              created -> {
+                ctx.sideEffect(
+                        "cancelOrRefund",
+                        Void.class,
+                        call -> {
+                          payments.cancelOrRefund(created, call.idempotencyKey());
+                          return null;
+                        })
+                    .withTimeout(timeout)
+                    .call();
+                status.set("UNPAID");
+              });
+      saga.step(
+          ctx.sideEffect(
+                      "confirm",
+                      Void.class,
+                      call -> {
+                        payments.confirm(id, call.idempotencyKey());
+                        return null;
+                      })
+                  .notOn(List.of(PaymentRejectedException.class))
+                  .withTimeout(timeout)
+              ::call);
       status.set("PAID");
       ctx.sleep(Duration.ofSeconds(2));
       return id;

@@ -75,13 +75,14 @@ public final class AnswerStream {
    * branches.
    *
    * <p>The text parts up to an {@link AnswerPart.Kind#END} form one response. Discard the text of
-   * an unfinished response when an {@link AnswerPart.Kind#ANEW} arrives. A response that the model does not stream arrives once it is complete.
+   * an unfinished response when an {@link AnswerPart.Kind#ANEW} arrives. A response that the model
+   * does not stream arrives once it is complete.
    *
    * @return a stream that blocks while it waits for more parts, and must be read by a single thread
    * @throws RefusedException while the stream is read, with code {@code UNKNOWN_WORKFLOW}, if there
    *     is no such run
-   * @throws CancellationException while the stream is read, if the thread is interrupted, or the run
-   *     ends in the middle of a response
+   * @throws CancellationException while the stream is read, if the thread is interrupted, or the
+   *     run ends in the middle of a response
    */
   public static Stream<AnswerPart> of(RaftoralClient client, String id) {
     AnswerStream stream = new AnswerStream(client, id);
@@ -106,12 +107,16 @@ public final class AnswerStream {
       }
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
-      throw new CancellationException("the answers of \"" + id + "\" are incomplete, because the thread that read them was interrupted");
+      throw new CancellationException(
+          "the answers of \""
+              + id
+              + "\" are incomplete, because the thread that read them was interrupted");
     }
     AnswerPart part = parts.poll();
     if (part == null) {
       if (!emittedText.isEmpty()) {
-        throw new CancellationException("workflow \"" + id + "\" has ended before the model's response was complete");
+        throw new CancellationException(
+            "workflow \"" + id + "\" has ended before the model's response was complete");
       }
       return false;
     }

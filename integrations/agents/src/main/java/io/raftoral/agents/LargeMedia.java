@@ -210,7 +210,8 @@ public final class LargeMedia {
         target.put(name, sealed);
       }
     } catch (IOException | RuntimeException failed) {
-      LOG.warn("media object {} stays unencrypted in {} until it is next read", name, store, failed);
+      LOG.warn(
+          "media object {} stays unencrypted in {} until it is next read", name, store, failed);
     }
   }
 

@@ -80,7 +80,8 @@ public sealed class UnusableAnswerException extends RuntimeException {
    * @throws UnusableAnswerException if the answer has no message, is truncated, or requests a tool
    *     call that was cut off
    */
-  public static ModelAnswer requireComplete(ModelAnswer answer, boolean streamed, boolean hasTokenLimit) {
+  public static ModelAnswer requireComplete(
+      ModelAnswer answer, boolean streamed, boolean hasTokenLimit) {
     if (answer.messages().isEmpty()) {
       throw new UnusableAnswerException(answer, "has no choices");
     }
@@ -95,8 +96,7 @@ public sealed class UnusableAnswerException extends RuntimeException {
       if (FAILED.contains(finish)
           || (finish.equals("other") && isEmpty(message.text()) && message.tools().isEmpty())) {
         throw new UnusableAnswerException(
-            answer,
-            "is incomplete: the provider ended it with finish reason " + message.finish());
+            answer, "is incomplete: the provider ended it with finish reason " + message.finish());
       }
       if (CUT_OFF.contains(finish)) {
         if (!message.tools().isEmpty()) {

@@ -191,14 +191,16 @@ class AnswerStreamTest {
       var run = node.client().start(agent, "a", "?");
       Iterator<AnswerPart> interrupted = AnswerStream.of(node.client(), "a").iterator();
       Iterator<AnswerPart> cutOff = AnswerStream.of(node.client(), "a").iterator();
-      assertThat(List.of(interrupted.next(), cutOff.next())).containsOnly(AnswerPart.text("You have "));
+      assertThat(List.of(interrupted.next(), cutOff.next()))
+          .containsOnly(AnswerPart.text("You have "));
 
       Thread.currentThread().interrupt();
       assertThatThrownBy(interrupted::hasNext).hasMessageContaining("interrupted");
       assertThat(Thread.interrupted()).isTrue();
 
       run.terminate("the customer left");
-      assertThatThrownBy(cutOff::hasNext).hasMessageContaining("before the model's response was complete");
+      assertThatThrownBy(cutOff::hasNext)
+          .hasMessageContaining("before the model's response was complete");
     }
   }
 }

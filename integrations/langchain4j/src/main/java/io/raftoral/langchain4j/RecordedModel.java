@@ -85,7 +85,8 @@ final class RecordedModel implements ChatModel {
       return response;
     }
     if (Workflow.isEffect()) {
-      ChatResponse response = CountedModel.of(ChatModel.class, model, calls).chat(resolveMedia(request));
+      ChatResponse response =
+          CountedModel.of(ChatModel.class, model, calls).chat(resolveMedia(request));
       requireComplete(response, request, model);
       return response;
     }
@@ -108,9 +109,12 @@ final class RecordedModel implements ChatModel {
     return requireComplete(response, request, model);
   }
 
-  private static ModelAnswer requireComplete(ChatResponse response, ChatRequest request, ChatModel model) {
+  private static ModelAnswer requireComplete(
+      ChatResponse response, ChatRequest request, ChatModel model) {
     return UnusableAnswerException.requireComplete(
-        write(response, request.modelName()), model instanceof StreamingModelAdapter, hasTokenLimit(request, model));
+        write(response, request.modelName()),
+        model instanceof StreamingModelAdapter,
+        hasTokenLimit(request, model));
   }
 
   /** Anthropic's models have a limit by default, and OpenAI's parameters have a second one. */
@@ -120,7 +124,12 @@ final class RecordedModel implements ChatModel {
       return model.provider() != ModelProvider.ANTHROPIC || limit != ANTHROPIC_DEFAULT_LIMIT;
     }
     try {
-      return request.parameters().getClass().getMethod("maxCompletionTokens").invoke(request.parameters()) != null;
+      return request
+              .parameters()
+              .getClass()
+              .getMethod("maxCompletionTokens")
+              .invoke(request.parameters())
+          != null;
     } catch (ReflectiveOperationException otherProvider) {
       return false;
     }

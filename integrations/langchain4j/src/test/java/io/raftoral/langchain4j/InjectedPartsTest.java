@@ -26,7 +26,8 @@ class InjectedPartsTest {
     private final Assistant assistant;
 
     public SharedMemory(ChatModel model, ChatMemory memory) {
-      assistant = DurableServices.DEFAULT.builder(Assistant.class, model).chatMemory(memory).build();
+      assistant =
+          DurableServices.DEFAULT.builder(Assistant.class, model).chatMemory(memory).build();
     }
 
     public String run(String question) {
@@ -84,7 +85,9 @@ class InjectedPartsTest {
   }
 
   private static void register(Class<?> workflow) {
-    var _ = Raftoral.node("n1").register(workflow, new ChatModel() {}, MessageWindowChatMemory.withMaxMessages(20));
+    var _ =
+        Raftoral.node("n1")
+            .register(workflow, new ChatModel() {}, MessageWindowChatMemory.withMaxMessages(20));
   }
 
   @ParameterizedTest

@@ -344,7 +344,8 @@ class ProviderResponsesTest {
   @CsvSource({"OpenAI,question", "Anthropic,question", "OpenAI," + IN_EFFECT})
   void textThatWasCutOffIsAcceptedOnlyAtTheCallersTokenLimit(String kind, String asked) {
     question = asked;
-    provider.respond(complete(kind).replace("end_turn", "max_tokens").replace("'stop'", "'length'"));
+    provider.respond(
+        complete(kind).replace("end_turn", "max_tokens").replace("'stop'", "'length'"));
     assertThatThrownBy(() -> run(kind, 1)).hasMessageContaining("was cut off");
     assertThat(provider.requests).hasSize(1);
 

@@ -151,7 +151,10 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
             .overrideConfiguration(timeout(0))
             .build();
     return call(() ->
-        page(client.listObjectsV2Paginator(request).contents().stream().map(S3Object::key), after, limit));
+        page(
+            client.listObjectsV2Paginator(request).contents().stream().map(S3Object::key),
+            after,
+            limit));
   }
 
   /**
@@ -175,7 +178,10 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     try {
       names.addAll(
           call(() ->
-              page(versions(prefix, after).versions().stream().map(ObjectVersion::key), after, limit)));
+              page(
+                  versions(prefix, after).versions().stream().map(ObjectVersion::key),
+                  after,
+                  limit)));
     } catch (IOException failed) {
       // Only a bucket that has had versioning responds to a deletion with a delete marker.
       if (!isNotAllowed(failed)) {
@@ -229,7 +235,8 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         deleteVersion(name, null);
       }
       // Oldest first and markers last, so that an interrupted deletion uncovers no old content.
-      for (String version : Stream.concat(versions.reversed().stream(), markers.stream()).toList()) {
+      for (String version :
+          Stream.concat(versions.reversed().stream(), markers.stream()).toList()) {
         deleteVersion(name, version);
       }
       return null;

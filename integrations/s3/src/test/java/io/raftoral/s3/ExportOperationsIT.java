@@ -127,7 +127,8 @@ class ExportOperationsIT {
     assertThat(
             database.query(
                 "SELECT run, previous_run, restored_from FROM raftoral_runs ORDER BY ended_at"))
-        .containsExactly("1|null|null", "2|1|null", "3|null|null", "3|null|" + backup.id() + "-held/test");
+        .containsExactly(
+            "1|null|null", "2|1|null", "3|null|null", "3|null|" + backup.id() + "-held/test");
     assertThat(
             database.query(
                 "SELECT sum(orders), sum(failed) FROM (" + manual("SELECT ended_at") + ") days"))

@@ -208,7 +208,8 @@ class SecretsIT {
     ClientOptions options =
         ClientOptions.of(List.of(node.address()))
             .withTimeout(MAX_WAIT)
-            .withTls(Files.exists(certificates.resolve("ca.pem")) ? Tls.in(certificates, "app") : null)
+            .withTls(
+                Files.exists(certificates.resolve("ca.pem")) ? Tls.in(certificates, "app") : null)
             .withValueCodec(sender.contains("keys") ? CODEC : null);
     String json = '"' + value + '"';
     if (sender.equals("http")) {

@@ -3,8 +3,8 @@ package io.raftoral.transactions;
 import java.time.Instant;
 
 /**
- * A workflow start or signal that a transaction committed to the outbox, but that the cluster rejected
- * permanently.
+ * A workflow start or signal that a transaction committed to the outbox, but that the cluster
+ * rejected permanently.
  *
  * @param workflowType empty for a signal
  * @param problem the reason for the rejection

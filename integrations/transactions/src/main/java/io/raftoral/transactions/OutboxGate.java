@@ -113,9 +113,8 @@ record OutboxGate(TransactionScope scope, StartOutbox outbox, ExecutorService lo
     StartOutbox.Filter ownRows = StartOutbox.dispatchable(outbox.cluster());
     Future<List<Pending>> rows =
         lookups.submit(() ->
-            scope.inTransaction(
-                connection ->
-                    StartTable.pending(connection, ownRows, List.of(workflowId), MAX_ROWS)));
+            scope.inTransaction(connection ->
+                StartTable.pending(connection, ownRows, List.of(workflowId), MAX_ROWS)));
     try {
       return rows.get(LOOKUP_TIMEOUT_MS, TimeUnit.MILLISECONDS);
     } finally {

@@ -19,8 +19,9 @@ final class SentStartTable {
    * A start that a cluster has accepted.
    *
    * @param clusterId empty if unknown
-   * @param run the run that the start created or found; 0 if unknown, or for a signal. During a hold, at least the
-   *     first lost run if the start {@linkplain StartTable.Row#needsNewRun needs a new one}
+   * @param run the run that the start created or found; 0 if unknown, or for a signal. During a
+   *     hold, at least the first lost run if the start {@linkplain StartTable.Row#needsNewRun needs
+   *     a new one}
    */
   record Sent(long sentMs, String clusterId, long run, StartTable.Row start) {}
 

@@ -100,7 +100,11 @@ public final class StartDispatcher implements AutoCloseable {
 
   /** The outcome of sending a start. {@code problem} is null if the cluster accepted it. */
   private record SendResult(
-      StartTable.Row row, long run, @Nullable String problem, boolean permanent, boolean isUnknown) {
+      StartTable.Row row,
+      long run,
+      @Nullable String problem,
+      boolean permanent,
+      boolean isUnknown) {
     SendResult(StartTable.Row row, long run, @Nullable String problem) {
       this(row, run, problem, false, false);
     }
@@ -251,7 +255,8 @@ public final class StartDispatcher implements AutoCloseable {
     StartOutbox.Filter ownRows = StartOutbox.visible(cluster);
 
     List<ClusterIdentity> overdueClusters =
-        StartTable.neglectedClusters(connection, ownRows, outbox.nowMs() - OVERDUE_WARNING_AGE.toMillis());
+        StartTable.neglectedClusters(
+            connection, ownRows, outbox.nowMs() - OVERDUE_WARNING_AGE.toMillis());
     if (!overdueClusters.isEmpty() && !overdueClusters.equals(reportedOverdueClusters)) {
       Transactions.LOG.warn(
           "raftoral_starts has overdue workflow starts for {}, which this dispatcher for {} does not take. If that cluster was renamed"
@@ -267,7 +272,8 @@ public final class StartDispatcher implements AutoCloseable {
   private boolean dispatch(Connection connection) throws SQLException {
     StartOutbox.Filter ownRows = StartOutbox.dispatchable(lookup.cluster());
     List<StartTable.Row> rows = StartTable.due(connection, ownRows, BATCH_SIZE, outbox.nowMs());
-    List<StartTable.Row> laterStarts = new ArrayList<>(StartTable.startsOfSignals(connection, ownRows, rows));
+    List<StartTable.Row> laterStarts =
+        new ArrayList<>(StartTable.startsOfSignals(connection, ownRows, rows));
     laterStarts.removeAll(rows);
     List<SendResult> results = sendAll(rows, laterStarts);
     List<SendResult> started = new ArrayList<>();
@@ -322,7 +328,8 @@ public final class StartDispatcher implements AutoCloseable {
    *
    * @param laterStarts the starts beyond the batch, which are sent only for such signals
    */
-  private List<SendResult> sendInOrder(List<StartTable.Row> rows, List<StartTable.Row> laterStarts, FutureTask<Long> firstLostRun) {
+  private List<SendResult> sendInOrder(
+      List<StartTable.Row> rows, List<StartTable.Row> laterStarts, FutureTask<Long> firstLostRun) {
     String id = rows.getFirst().workflowId();
     List<StartTable.Row> starts = new ArrayList<>(rows);
     starts.addAll(laterStarts);

@@ -23,7 +23,8 @@ final class StartOutbox {
 
     Filter and(String condition, List<?> more) {
       return new Filter(
-          sql + " AND " + condition, Stream.<Object>concat(parameters.stream(), more.stream()).toList());
+          sql + " AND " + condition,
+          Stream.<Object>concat(parameters.stream(), more.stream()).toList());
     }
 
     Filter failed() {

@@ -32,8 +32,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outbox tables of workflow starts and signals. Times are in milliseconds, on the nodes' clocks.
- * The database itself records the order of insertion, because those clocks differ.
+ * The outbox tables of workflow starts and signals. Times are in milliseconds, on the nodes'
+ * clocks. The database itself records the order of insertion, because those clocks differ.
  */
 final class StartTable {
   private static final int MAX_FAILED_ROWS = 1_000;
@@ -284,7 +284,8 @@ final class StartTable {
                 + filter.sql()
                 + ")",
             concat(List.of(nowMs, NEVER, nowMs), filter.parameters()));
-    lock(connection, Table.SIGNALS, awaitsStart, order).forEach(row -> firstRows.put(row.id(), row));
+    lock(connection, Table.SIGNALS, awaitsStart, order)
+        .forEach(row -> firstRows.put(row.id(), row));
     List<String> workflowIds = firstRows.values().stream().map(Row::workflowId).toList();
     List<Row> rows = new ArrayList<>();
     Set<String> interrupted = new HashSet<>();
@@ -311,7 +312,8 @@ final class StartTable {
     }
     StartOutbox.Filter starts =
         filter
-            .and("failed_ms IS NULL AND workflow_id IN (?" + ", ?".repeat(ids.size() - 1) + ")", ids)
+            .and(
+                "failed_ms IS NULL AND workflow_id IN (?" + ", ?".repeat(ids.size() - 1) + ")", ids)
             .and(noEarlierRow(Table.STARTS, filter), filter.parameters());
     return lock(connection, Table.STARTS, starts, "");
   }
@@ -415,8 +417,7 @@ final class StartTable {
   }
 
   /** Records a permanent failure. */
-  static void fail(Connection connection, Row row, String problem, long nowMs)
-      throws SQLException {
+  static void fail(Connection connection, Row row, String problem, long nowMs) throws SQLException {
     fail(connection, row, problem, NEVER, nowMs);
   }
 

@@ -48,8 +48,9 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  *
  * <p>Requires its own tables. This package contains five migrations per database: {@code
- * postgresql.sql}, and {@code postgresql-2.sql} to {@code postgresql-5.sql}, and likewise for {@code
- * mariadb} and {@code h2}. The database must make commits durable before it acknowledges them.
+ * postgresql.sql}, and {@code postgresql-2.sql} to {@code postgresql-5.sql}, and likewise for
+ * {@code mariadb} and {@code h2}. The database must make commits durable before it acknowledges
+ * them.
  */
 public final class Transactions extends WorkflowStarts {
   /**
@@ -694,8 +695,8 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Queues the failed starts and signals of a workflow ID to be sent again, and returns their number. Call it
-   * after fixing the cause of the rejection.
+   * Queues the failed starts and signals of a workflow ID to be sent again, and returns their
+   * number. Call it after fixing the cause of the rejection.
    */
   public int retryFailedStarts(String workflowId) {
     int retriedCount =

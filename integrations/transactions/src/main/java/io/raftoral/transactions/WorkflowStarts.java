@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Starts and signals workflows through a transactional outbox, if and only if the transaction
  * commits. Each call inserts a row in the transaction, and a {@link StartDispatcher} on any node
- * sends a workflow's rows in order, soon after the commit. These methods therefore return no handle:
- * use {@code client.find(Checkout.class, id)} to wait for the result.
+ * sends a workflow's rows in order, soon after the commit. These methods therefore return no
+ * handle: use {@code client.find(Checkout.class, id)} to wait for the result.
  *
  * <p>A workflow ID identifies one run, as with {@code RaftoralClient.start}. If it belongs to a run
- * with another type or input, the start throws a {@link io.raftoral.workflow.RefusedException} where
- * the outbox or this process's node shows that. Otherwise it is kept as {@linkplain
+ * with another type or input, the start throws a {@link io.raftoral.workflow.RefusedException}
+ * where the outbox or this process's node shows that. Otherwise it is kept as {@linkplain
  * Transactions#failedStarts failed}.
  */
 public abstract class WorkflowStarts {
@@ -88,17 +88,16 @@ public abstract class WorkflowStarts {
   }
 
   /**
-   * Sends a signal, with its value given as JSON, after the workflow's earlier rows. If the workflow
-   * does not exist yet, the signal waits up to ten minutes for it. To deduplicate a webhook, pass
-   * its ID through {@link #with}.
+   * Sends a signal, with its value given as JSON, after the workflow's earlier rows. If the
+   * workflow does not exist yet, the signal waits up to ten minutes for it. To deduplicate a
+   * webhook, pass its ID through {@link #with}.
    */
   public final void signal(String id, String signal, String json) {
     record("", checkId(id), "", StartOptions.DEFAULT.withSignalJson(signal, json));
   }
 
   /** Signals a workflow by a reference to a handler with no parameters. */
-  public final <W> void signal(
-      Entry.NoneVoid<W> signal, String id) {
+  public final <W> void signal(Entry.NoneVoid<W> signal, String id) {
     signalBy(signal, id);
   }
 
@@ -115,8 +114,9 @@ public abstract class WorkflowStarts {
   }
 
   /** Signals a workflow by a reference to a handler with three parameters. */
-  public final <W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object> void signal(
-      Entry.ThreeVoid<W, A, B, C> signal, String id, A first, B second, C third) {
+  public final <
+          W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
+      void signal(Entry.ThreeVoid<W, A, B, C> signal, String id, A first, B second, C third) {
     signalBy(signal, id, first, second, third);
   }
 

@@ -93,7 +93,12 @@ abstract class RestoreContract {
     failingBookings.set(0);
     database = new Database(source());
     for (String table :
-        List.of("raftoral_steps", "raftoral_starts", "raftoral_signals", "raftoral_sent_starts", "ledger")) {
+        List.of(
+            "raftoral_steps",
+            "raftoral_starts",
+            "raftoral_signals",
+            "raftoral_sent_starts",
+            "ledger")) {
       database.execute("DROP TABLE IF EXISTS " + table);
     }
     database.execute("CREATE TABLE ledger (cents int)");

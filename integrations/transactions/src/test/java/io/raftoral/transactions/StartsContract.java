@@ -728,7 +728,8 @@ abstract class StartsContract {
     commit(() -> numbers.forEach(each -> transactions.signal(id, "number", each.toString())));
     database.execute(
         "UPDATE raftoral_signals SET due_ms = due_ms + 3600000 WHERE options LIKE '%\"signalJson\":\"0\"%'");
-    assertThat(database.number("SELECT max(due_ms - created_ms) FROM raftoral_signals")).isPositive();
+    assertThat(database.number("SELECT max(due_ms - created_ms) FROM raftoral_signals"))
+        .isPositive();
     enqueue(id, List.of(signal(99)));
     numbers.add(isRunning ? count : 0, 99);
     assertThat(dispatchAndCollect(id)).isEqualTo(numbers.toString());
@@ -738,7 +739,8 @@ abstract class StartsContract {
   void aPendingStartMayBeRepeatedWithItsSetInAnotherOrder() {
     commit(() -> transactions.start("tagged", "tags", "{\"tags\":[\"a\",\"b\"]}"));
     commit(() -> transactions.start("tagged", "tags", "{\"tags\":[\"b\",\"a\"]}"));
-    assertThatThrownBy(() -> commit(() -> transactions.start("tagged", "tags", "{\"tags\":[\"a\",\"c\"]}")))
+    assertThatThrownBy(
+            () -> commit(() -> transactions.start("tagged", "tags", "{\"tags\":[\"a\",\"c\"]}")))
         .hasMessageContaining("another type or input");
   }
 

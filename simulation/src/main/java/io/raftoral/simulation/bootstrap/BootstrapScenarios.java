@@ -172,7 +172,8 @@ record BootstrapScenarios(BootstrapCluster cluster, SimRandom random) {
     moved.address = cluster.newAddress();
     cluster.change(
         "moving " + moved.name(),
-        changes -> changes.move(moved.name(), moved.identity.nodeId(), 0, moved.address.toString()));
+        changes ->
+            changes.move(moved.name(), moved.identity.nodeId(), 0, moved.address.toString()));
     cluster.start(List.of(moved, initialMembers.getLast()));
   }
 

@@ -119,7 +119,9 @@ final class FinishedRunLedger {
       String id = Objects.requireNonNull(ids.get(run));
       RunEnd end = engine.waits().awaitEnd(id).getNow(null);
       if (end != null && end.run() == run) {
-        endings.computeIfAbsent(id, any -> new ArrayList<>()).add(new Ending(end, finished(engine, end)));
+        endings
+            .computeIfAbsent(id, any -> new ArrayList<>())
+            .add(new Ending(end, finished(engine, end)));
         if (Objects.requireNonNull(engine.views().describe(id)).previous() != 0) {
           successorRuns.add(run);
         }

@@ -130,9 +130,7 @@ final class JournalChecks {
 
   private static long postponedMs(ByteString encoded) {
     Outcome.FailureHandling handling =
-        OutcomeCodec.decode(encoded) instanceof Outcome.EffectDone done
-            ? done.handling()
-            : null;
+        OutcomeCodec.decode(encoded) instanceof Outcome.EffectDone done ? done.handling() : null;
     if (handling == null || handling.deadlineMs() == Outcome.FailureHandling.NO_DEADLINE) {
       return 0;
     }

@@ -144,7 +144,10 @@ final class JournalCursor {
     JournalCursor decider =
         Collections.min(branches, Comparator.comparingLong(branch -> branch.decidingEnd(fork)));
     long decidedAt = Math.min(lostAt, decider.decidingEnd(fork));
-    long wonAt = !fork.kind().equals("fork-all") && decider.winsForGood() ? decider.decidingEnd(fork) : NEVER;
+    long wonAt =
+        !fork.kind().equals("fork-all") && decider.winsForGood()
+            ? decider.decidingEnd(fork)
+            : NEVER;
     boolean startsAfterDecision = false;
     for (JournalCursor branch : branches) {
       // An earlier branch may have waited for a signal, which its own entries do not show.

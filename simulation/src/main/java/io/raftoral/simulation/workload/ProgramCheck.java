@@ -77,7 +77,8 @@ final class ProgramCheck {
     this.program = program;
     this.inputs = inputs;
     long number = run.summary().run();
-    this.journals = new Journals(
+    this.journals =
+        new Journals(
             run.journal(),
             seen.zeroTimers().getOrDefault(number, Set.of()),
             seen.postponements().getOrDefault(number, Map.of()));

@@ -149,7 +149,14 @@ public final class WakeupWorkload implements EngineWorkload {
           if (run.last instanceof Outcome.TimerSet) {
             send(
                 new Request.DecideStep(
-                    id, "event", "", false, run.info.run(), "", Request.DecideStep.OPEN_RUN, false));
+                    id,
+                    "event",
+                    "",
+                    false,
+                    run.info.run(),
+                    "",
+                    Request.DecideStep.OPEN_RUN,
+                    false));
           }
         }
         case NONE, START_DELAY, TIMEOUT -> {}

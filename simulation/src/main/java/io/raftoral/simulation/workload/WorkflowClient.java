@@ -377,7 +377,8 @@ final class WorkflowClient {
             .waits()
             .awaitEnd(id)
             .whenComplete((end, refused) -> {
-              Finished run = end == null || ended != null ? null : readFinishedRun(engine, end, node);
+              Finished run =
+                  end == null || ended != null ? null : readFinishedRun(engine, end, node);
               later(() -> {
                 if (end != null) {
                   onEnded(end, run, node);

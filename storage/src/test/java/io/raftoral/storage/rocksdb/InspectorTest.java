@@ -254,13 +254,15 @@ class InspectorTest {
   @Test
   void refusesAStateWhoseSnapshotIsOnlyPartlyInstalled() throws IOException {
     try (DataDirectory data = DataDirectory.open(directory, N1);
-        DiskLogStore _ = DiskLogStore.open(data.logPath(), LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS);
+        DiskLogStore _ =
+            DiskLogStore.open(data.logPath(), LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS);
         RocksStateStore _ = RocksStateStore.open(data.statePath())) {
       IncomingRange range = IncomingRange.create(data.statePath(), new byte[] {1}, new byte[] {2});
       Inspector.open(directory).close();
 
       range.commit();
-      assertThatThrownBy(() -> Inspector.open(directory)).hasMessageContaining("is installing a snapshot");
+      assertThatThrownBy(() -> Inspector.open(directory))
+          .hasMessageContaining("is installing a snapshot");
     }
   }
 

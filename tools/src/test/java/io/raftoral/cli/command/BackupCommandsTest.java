@@ -65,8 +65,10 @@ class BackupCommandsTest {
     }
     restore(file, "default");
     restore(file, "copy", "--cluster=staging");
-    assertThat(DataDirectory.readIdentity(temporary.resolve("default")).cluster()).isEqualTo("shop");
-    assertThat(DataDirectory.readIdentity(temporary.resolve("copy")).cluster()).isEqualTo("staging");
+    assertThat(DataDirectory.readIdentity(temporary.resolve("default")).cluster())
+        .isEqualTo("shop");
+    assertThat(DataDirectory.readIdentity(temporary.resolve("copy")).cluster())
+        .isEqualTo("staging");
   }
 
   private void restore(Path file, String directory, String... options) {

@@ -42,8 +42,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Outages, a large fan-out and a rolling restart, on processes with small heaps and default settings.
- * A busy machine can cause elections and slow medians by itself.
+ * Outages, a large fan-out and a rolling restart, on processes with small heaps and default
+ * settings. A busy machine can cause elections and slow medians by itself.
  */
 @Isolated
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -73,7 +73,8 @@ class LoadIT {
   void startProvider() throws IOException {
     // The server would close all but 200 idle connections, and so fail calls.
     System.setProperty("sun.net.httpserver.maxIdleConnections", "10000");
-    provider = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 10_000);
+    provider =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 10_000);
     provider.createContext("/", this::serve);
     provider.start();
   }
@@ -109,8 +110,7 @@ class LoadIT {
   void thirtyThousandRunsThatFailAtOnce() throws Exception {
     int runs = 30_000;
     try (RaftoralClient client = startNodes(1, measured(256), false)) {
-      Future<?> starts =
-          forEach(runs, 256, i -> client.start(LoadNode.FAILING, "order-" + i, ""));
+      Future<?> starts = forEach(runs, 256, i -> client.start(LoadNode.FAILING, "order-" + i, ""));
       long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
       // A full backlog delays all starts until the repair, so that must not wait for them.
       Future<?> measured =
@@ -131,7 +131,8 @@ class LoadIT {
     int orders = 10_000;
     try (RaftoralClient client = startNodes(3, measured(512), false)) {
       setHanging(true);
-      Future<?> starts = forEach(orders, 16, i -> client.start(LoadNode.ORDER, "order-" + i, url(i)));
+      Future<?> starts =
+          forEach(orders, 16, i -> client.start(LoadNode.ORDER, "order-" + i, url(i)));
       long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(45);
       measureUntil(client, () -> starts.isDone() && System.nanoTime() - endNanos > 0);
       var _ = starts.get();
@@ -255,7 +256,9 @@ class LoadIT {
 
   private Future<?> forEach(int count, int callers, IntConsumer action) {
     List<Callable<Object>> calls =
-        IntStream.range(0, count).mapToObj(i -> Executors.callable(() -> action.accept(i))).toList();
+        IntStream.range(0, count)
+            .mapToObj(i -> Executors.callable(() -> action.accept(i)))
+            .toList();
     return background.submit(() -> {
       try (ExecutorService threads =
           Executors.newFixedThreadPool(callers, Thread.ofVirtual().factory())) {
@@ -292,7 +295,8 @@ class LoadIT {
     return List.of("-Xmx" + heapMib + "m", "-XX:+UseG1GC", "-XX:+ExitOnOutOfMemoryError");
   }
 
-  private RaftoralClient startNodes(int count, List<String> flags, boolean everyNodeOwns) throws IOException {
+  private RaftoralClient startNodes(int count, List<String> flags, boolean everyNodeOwns)
+      throws IOException {
     List<String> addresses =
         FreePorts.find(count).stream().map(port -> "127.0.0.1:" + port).toList();
     String peers =

@@ -37,8 +37,8 @@ import javax.management.NotificationEmitter;
 import javax.management.openmbean.CompositeData;
 
 /**
- * A node process of {@link LoadIT}, with no options. It prints a {@link Sample} for each line of its
- * input, and closes the node when that ends.
+ * A node process of {@link LoadIT}, with no options. It prints a {@link Sample} for each line of
+ * its input, and closes the node when that ends.
  */
 final class LoadNode {
   /** The line that repairs the step of {@link #FAILING}. */

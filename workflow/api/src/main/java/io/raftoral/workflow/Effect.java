@@ -164,9 +164,10 @@ public interface Effect<T extends @Nullable Object> {
    *
    * <p>The side effect acquires a permit before each attempt and holds it until the body returns,
    * even if the body ignores an interrupt. If the body throws after an interrupt, a timeout or a
-   * lost connection, or its node fails or is partitioned, the remote service may still be processing
-   * the call. The permit is then retained until at least {@link QueueLimits#keptFor} after the body
-   * started. A body that catches the exception and returns releases its permit immediately.
+   * lost connection, or its node fails or is partitioned, the remote service may still be
+   * processing the call. The permit is then retained until at least {@link QueueLimits#keptFor}
+   * after the body started. A body that catches the exception and returns releases its permit
+   * immediately.
    *
    * <p>A sleeping workflow keeps its queue positions through node failures, unless it takes more
    * than ten seconds to replay once a permit is granted. The side effects of a workflow that is

@@ -89,9 +89,9 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets the listen address as {@code host:port}, with IPv6 addresses in brackets. {@code
-   * 0.0.0.0} or {@code [::]} listens on all interfaces. Port 0 picks a free port and is allowed
-   * only in a single-node cluster.
+   * Sets the listen address as {@code host:port}, with IPv6 addresses in brackets. {@code 0.0.0.0}
+   * or {@code [::]} listens on all interfaces. Port 0 picks a free port and is allowed only in a
+   * single-node cluster.
    *
    * @throws ConfigurationException if the address is malformed
    */
@@ -114,9 +114,9 @@ public final class NodeBuilder {
   /**
    * Sets the cluster's initial members, including this node, as {@code n1=host:port,n2=host:port}.
    * Each address is the one at which this node reaches that member. Semicolons, spaces and line
-   * breaks are also accepted as separators. Every node must list the same names. A named node
-   * needs them unless it {@linkplain #join joins} an existing cluster. After a membership change, a node that
-   * has its data also accepts the names of the current members.
+   * breaks are also accepted as separators. Every node must list the same names. A named node needs
+   * them unless it {@linkplain #join joins} an existing cluster. After a membership change, a node
+   * that has its data also accepts the names of the current members.
    *
    * @throws ConfigurationException if the list is malformed or names a node twice
    */
@@ -284,8 +284,8 @@ public final class NodeBuilder {
    * cannot serve its callers reports the {@linkplain RaftoralNode#health() health} problem {@code
    * not-serving}.
    *
-   * <p>On by default. While any member has it off, as release 0.10.0 does by default, slow nodes are
-   * only reported.
+   * <p>On by default. While any member has it off, as release 0.10.0 does by default, slow nodes
+   * are only reported.
    *
    * <p>A failed side effect's retry stays on its node if:
    *
@@ -823,7 +823,8 @@ public final class NodeBuilder {
 
   private HostPort soleAddress() {
     Providers.nodes().requireSoleMember(Objects.requireNonNull(dataDir), name);
-    return new HostPort("127.0.0.1", Providers.nodes().isLoopbackPortFree(SOLE_PORT) ? SOLE_PORT : 0);
+    return new HostPort(
+        "127.0.0.1", Providers.nodes().isLoopbackPortFree(SOLE_PORT) ? SOLE_PORT : 0);
   }
 
   private RaftoralNode start(NodeSettings settings) {
@@ -877,7 +878,8 @@ public final class NodeBuilder {
    * @throws ConfigurationException if the backup is corrupt or the directory is not empty
    */
   public Backup restore(Path backup) {
-    String id = required(restoreId, "restoreId", "a new name for this restore, the same on all nodes");
+    String id =
+        required(restoreId, "restoreId", "a new name for this restore, the same on all nodes");
     Backup restored = Providers.nodes().restore(restoreTarget(), backup, id, !isClusterNamed);
     cluster = isClusterNamed ? cluster : restored.cluster();
     return restored;

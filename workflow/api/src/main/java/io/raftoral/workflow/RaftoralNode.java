@@ -50,13 +50,13 @@ public interface RaftoralNode extends AutoCloseable {
    * and repeated, and keeps serving requests meanwhile. It then transfers leadership if possible,
    * persists the state, and releases the port and data directory.
    *
-   * <p>While a leader that executes all workflows waits for a long step, it still starts much shorter
-   * steps. With {@link Owners#EVERY_NODE}, the node starts no steps, and hands off each
+   * <p>While a leader that executes all workflows waits for a long step, it still starts much
+   * shorter steps. With {@link Owners#EVERY_NODE}, the node starts no steps, and hands off each
    * workflow once its step has finished.
    *
-   * <p>If another thread is already closing the node, this method waits for it, unless the caller is
-   * one of the node's own threads, as in a listener or a side effect. A side effect that closes its
-   * own node interrupts all steps at once.
+   * <p>If another thread is already closing the node, this method waits for it, unless the caller
+   * is one of the node's own threads, as in a listener or a side effect. A side effect that closes
+   * its own node interrupts all steps at once.
    *
    * @param drain how long to wait before the remaining steps are interrupted
    */

@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  *     "condition" or "branches" while waiting for one of those; "queue" while waiting for a permit;
  *     "paused" while a step is held by the {@linkplain RaftoralClient#pauseType pause of its type};
  *     "worker" while a task waits for a worker; "throttled" while too many attempts of the step are
- *     running on its node; "unrecorded" in addition to such a wait, if the
- *     attempt may have begun before a failover; "memory" while waiting for the memory budget;
- *     "cancelling" in a run's description, in addition to a step for which its cancellation waits;
- *     "cancelled" for a run that is still open an hour after its cancellation; "held" for a run
- *     that a {@linkplain ClusterRecovery restore} holds; or "blocked". Later releases may add kinds
+ *     running on its node; "unrecorded" in addition to such a wait, if the attempt may have begun
+ *     before a failover; "memory" while waiting for the memory budget; "cancelling" in a run's
+ *     description, in addition to a step for which its cancellation waits; "cancelled" for a run
+ *     that is still open an hour after its cancellation; "held" for a run that a {@linkplain
+ *     ClusterRecovery restore} holds; or "blocked". Later releases may add kinds
  * @param name the name of the side effect, signal, child, queue or computation; empty for other
  *     kinds
  * @param attempt the number of the side effect's current or next attempt, starting at 1; 0 for
@@ -66,9 +66,9 @@ public record RunActivity(
   /**
    * Returns the time since which this branch has made no progress, or null if it is waiting
    * normally. A branch makes no progress while a side effect runs without reporting or keeps
-   * failing, while it is throttled or waits for a worker, or while its code does not finish or is blocked.
-   * Waiting for a timer, signal, child, permit or other branches is normal, unless the wait is
-   * deadlocked, names a queue that does not exist, or holds a message back.
+   * failing, while it is throttled or waits for a worker, or while its code does not finish or is
+   * blocked. Waiting for a timer, signal, child, permit or other branches is normal, unless the
+   * wait is deadlocked, names a queue that does not exist, or holds a message back.
    */
   public @Nullable Instant stuckSince() {
     return switch (kind) {

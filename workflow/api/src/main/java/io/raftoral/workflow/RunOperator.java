@@ -16,9 +16,9 @@ public interface RunOperator {
    * ends the step's backoff, or its {@linkplain Effect#thenWait wait for an operator}. A run that
    * the step has ended is restarted just before it.
    *
-   * <p>A retry that may take effect twice needs a {@linkplain #retryStep(String, String, String, boolean) confirmation}: a request of the
-   * step has had no answer for a day, so its service may have forgotten the key, or the step is
-   * at-most-once and in doubt.
+   * <p>A retry that may take effect twice needs a {@linkplain #retryStep(String, String, String,
+   * boolean) confirmation}: a request of the step has had no answer for a day, so its service may
+   * have forgotten the key, or the step is at-most-once and in doubt.
    *
    * <p>For a finished run, the call is refused in the following cases, because reusing the key
    * would be unsafe. Check the history and restart the run instead.
@@ -34,8 +34,8 @@ public interface RunOperator {
    *       the work.
    *   <li>The run's parent or another ancestor has continued since it received the failure, even if
    *       it only waits or has returned. Recover that ancestor instead. As an exception, a batch
-   *       with several children of this type may await the others or return; you can then {@linkplain
-   *       #retryStep(String, String, String, boolean) confirm} the retry.
+   *       with several children of this type may await the others or return; you can then
+   *       {@linkplain #retryStep(String, String, String, boolean) confirm} the retry.
    *   <li>One of the run's children has been cancelled or terminated.
    *   <li>The run was terminated or cancelled. As an exception, you can retry a cancelled run's
    *       last compensation if it failed.

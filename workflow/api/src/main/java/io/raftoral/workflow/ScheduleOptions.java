@@ -39,8 +39,7 @@ public record ScheduleOptions(
 
   /** The default options, which drop no due time: {@code WAIT}, and an unlimited catch-up. */
   public static final ScheduleOptions DEFAULT =
-      new ScheduleOptions(
-          OverlapPolicy.WAIT, UNLIMITED, Map.of(), null, null, null, null);
+      new ScheduleOptions(OverlapPolicy.WAIT, UNLIMITED, Map.of(), null, null, null, null);
 
   /**
    * Validates that {@code catchUp} is at least one second, and the other options as their {@code

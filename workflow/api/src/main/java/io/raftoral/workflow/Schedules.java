@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * fail. The workflow ID is the schedule ID followed by {@code @} and the due time, such as {@code
  * report@2027-01-31T05:00:00Z}.
  *
- * <p>Every modifying method but {@code declare} returns once the change is committed, and can be retried.
+ * <p>Every modifying method but {@code declare} returns once the change is committed, and can be
+ * retried.
  */
 public interface Schedules {
   /**
@@ -187,7 +188,11 @@ public interface Schedules {
   /** Declares a schedule for an entry method with one parameter. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object, R extends @Nullable Object> void declare(
-      String id, ScheduleTiming timing, Entry.One<W, A, R> entry, A input, ScheduleOptions options) {
+      String id,
+      ScheduleTiming timing,
+      Entry.One<W, A, R> entry,
+      A input,
+      ScheduleOptions options) {
     declareOf(id, timing, options, entry, input);
   }
 
@@ -201,7 +206,11 @@ public interface Schedules {
   /** Declares a schedule for a void entry method with one parameter. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object> void declare(
-      String id, ScheduleTiming timing, Entry.OneVoid<W, A> entry, A input, ScheduleOptions options) {
+      String id,
+      ScheduleTiming timing,
+      Entry.OneVoid<W, A> entry,
+      A input,
+      ScheduleOptions options) {
     declareOf(id, timing, options, entry, input);
   }
 
@@ -254,8 +263,8 @@ public interface Schedules {
 
   /**
    * Starts a run for each due time in a range that does not have one yet. The runs are concurrent
-   * if the schedule allows overlap, and sequential otherwise. It logs the times that the
-   * schedule's queue has rejected, which {@link #warnings} reports too.
+   * if the schedule allows overlap, and sequential otherwise. It logs the times that the schedule's
+   * queue has rejected, which {@link #warnings} reports too.
    *
    * @param from the start of the range, inclusive
    * @param to the end of the range, exclusive. A range that begins in the past ends now at the

@@ -626,8 +626,8 @@ public final class Workflow {
 
   /**
    * Returns whether every signal and update that has a handler has been handled, except by the
-   * calling handler. Await this condition before continuing as new if handlers change the next input.
-   * The answer is recorded, so removing a call needs a version marker.
+   * calling handler. Await this condition before continuing as new if handlers change the next
+   * input. The answer is recorded, so removing a call needs a version marker.
    */
   public static boolean handlersFinished() {
     return context().handlersFinished();

@@ -526,8 +526,8 @@ public interface WorkflowContext {
 
   /**
    * Returns whether every signal and update that has a handler has been handled, except by the
-   * calling handler. Await this condition before continuing as new if handlers change the next input.
-   * The answer is recorded, so removing a call needs a version marker.
+   * calling handler. Await this condition before continuing as new if handlers change the next
+   * input. The answer is recorded, so removing a call needs a version marker.
    */
   boolean handlersFinished();
 }

@@ -234,7 +234,8 @@ public record WorkflowType<I, O extends @Nullable Object>(
    *
    * <p>The code's own {@code catch} and {@code finally} blocks inside those units run first.
    * Recorded failures of side effects, and every {@link RaftoralException}, fail the run as usual,
-   * and an update's exceptions go to its caller. The setting is not recorded, so it also applies to open runs.
+   * and an update's exceptions go to its caller. The setting is not recorded, so it also applies to
+   * open runs.
    */
   public WorkflowType<I, O> withSuspendOn(List<Class<? extends Throwable>> exceptions) {
     return new WorkflowType<>(

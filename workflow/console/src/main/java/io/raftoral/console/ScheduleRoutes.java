@@ -211,7 +211,8 @@ final class ScheduleRoutes {
         timing.next(after, options), Objects::nonNull, time -> timing.next(time, options));
   }
 
-  private record Range(@Nullable Instant from, @Nullable Instant before, @Nullable Boolean confirm) {}
+  private record Range(
+      @Nullable Instant from, @Nullable Instant before, @Nullable Boolean confirm) {}
 
   private record Backfilled(
       boolean done,
@@ -231,7 +232,8 @@ final class ScheduleRoutes {
     Report report =
         call.dryRun()
             ? new Report(null, client.schedules().backfillWarning(id, range.from()).orElse(""))
-            : ScheduleStarts.backfill(client, schedules(call), id, range.from(), range.before(), confirmed);
+            : ScheduleStarts.backfill(
+                client, schedules(call), id, range.from(), range.before(), confirmed);
     Shell shell = Shell.withRevision("schedule backfill", call);
     String command =
         (confirmed ? shell.flag("confirm") : shell)

@@ -515,7 +515,8 @@ class HttpWorkerTest {
     await()
         .atMost(Duration.ofMinutes(1))
         .untilAsserted(() ->
-            assertThat(console.get("/runs/mistyped", READER).body()).contains("the run has not failed"));
+            assertThat(console.get("/runs/mistyped", READER).body())
+                .contains("the run has not failed"));
     for (int kilobytes : new int[] {1_100, 3_500}) {
       String task = "large-" + kilobytes;
       start(task);

@@ -175,8 +175,7 @@ class StepRoutesTest {
       assertThatThrownBy(node.client().start(Order::run, "c", "failing task")::result)
           .hasMessageContaining("504");
       awaitWaiting("charge", "debit");
-      assertThat(
-              console.post("/runs/c/restart?dryRun=true", null).json().get("warning").asString())
+      assertThat(console.post("/runs/c/restart?dryRun=true", null).json().get("warning").asString())
           .contains("retryStep");
       down = false;
 

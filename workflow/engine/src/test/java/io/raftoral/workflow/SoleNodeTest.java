@@ -62,7 +62,8 @@ class SoleNodeTest {
       }
     }
     String first = "127.0.0.1:" + FreePorts.next();
-    try (RaftoralNode n1 = in("n1", Raftoral.node("n1")).listen(first).peers("n1=" + first).start()) {
+    try (RaftoralNode n1 =
+        in("n1", Raftoral.node("n1")).listen(first).peers("n1=" + first).start()) {
       n1.client().updateAddress("n1", first);
       try (RaftoralNode n2 = join(n1, "n2");
           RaftoralNode _ = join(n1, "n3")) {
@@ -79,7 +80,8 @@ class SoleNodeTest {
   private RaftoralNode join(RaftoralNode member, String name) {
     String address = "127.0.0.1:" + FreePorts.next();
     member.client().addNode(name, address);
-    RaftoralNode node = in(name, Raftoral.node(name)).listen(address).join(member.address()).start();
+    RaftoralNode node =
+        in(name, Raftoral.node(name)).listen(address).join(member.address()).start();
     await()
         .atMost(Duration.ofMinutes(1))
         .ignoreExceptionsInstanceOf(RefusedException.class)

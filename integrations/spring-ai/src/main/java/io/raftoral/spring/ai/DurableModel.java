@@ -34,7 +34,9 @@ final class DurableModel implements ChatModel {
     }
     Integer limit = prompt.getOptions() == null ? null : prompt.getOptions().getMaxTokens();
     ChatOptions options = model.getOptions();
-    return new Prompt(prompt.getInstructions(), limit == null ? options : options.mutate().maxTokens(limit).build());
+    return new Prompt(
+        prompt.getInstructions(),
+        limit == null ? options : options.mutate().maxTokens(limit).build());
   }
 
   private static boolean shouldCountUsage() {

@@ -108,7 +108,8 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
           "workflow \""
               + Workflow.id()
               + "\" makes a model call that is not durable, so every node and every replay would repeat it. Call a model from a map, a list or another bean in a @SideEffect method, or wrap it with DurableChat.model";
-      if (Workflow.context() instanceof RunOfFormat run && run.has(RecordedRule.REJECTED_UNRECORDED_MODELS)) {
+      if (Workflow.context() instanceof RunOfFormat run
+          && run.has(RecordedRule.REJECTED_UNRECORDED_MODELS)) {
         throw new IllegalStateException(problem);
       }
       if (!hasWarned.getAndSet(true)) {

@@ -151,13 +151,13 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
       AnswerParts aggregator = new AnswerParts();
       return parts
           .doOnNext(part -> aggregator.add(response.apply(part)))
-          .doOnComplete(() ->
-              countComplete(aggregator.whole(), prompt, true, usageRecorder));
+          .doOnComplete(() -> countComplete(aggregator.whole(), prompt, true, usageRecorder));
     });
   }
 
   /** Fails a truncated response, which counts against the budgets only if it reported its usage. */
-  private static void countComplete(ChatResponse response, Prompt prompt, boolean streamed, Consumer<ModelAnswer> usageRecorder) {
+  private static void countComplete(
+      ChatResponse response, Prompt prompt, boolean streamed, Consumer<ModelAnswer> usageRecorder) {
     ModelAnswer answer = RecordedResponses.write(response, prompt);
     if (answer.tokens().equals(ModelAnswer.Tokens.NONE)) {
       usageRecorder.accept(RecordedResponses.requireComplete(answer, prompt, streamed));

@@ -62,7 +62,8 @@ final class RecordedResponses {
   /** See {@link UnusableAnswerException#requireComplete(ModelAnswer, boolean, boolean)}. */
   static ModelAnswer requireComplete(ModelAnswer answer, Prompt prompt, boolean streamed) {
     ChatOptions options = prompt.getOptions();
-    return UnusableAnswerException.requireComplete(answer, streamed, options != null && hasTokenLimit(options));
+    return UnusableAnswerException.requireComplete(
+        answer, streamed, options != null && hasTokenLimit(options));
   }
 
   /** Anthropic's options have a limit by default, and OpenAI's have a second one. */
@@ -70,8 +71,13 @@ final class RecordedResponses {
     Field fallback = ReflectionUtils.findField(options.getClass(), "DEFAULT_MAX_TOKENS");
     Method second = ClassUtils.getMethodIfAvailable(options.getClass(), "getMaxCompletionTokens");
     Integer limit = options.getMaxTokens();
-    return limit != null && !(fallback != null && fallback.trySetAccessible() && limit.equals(ReflectionUtils.getField(fallback, null)))
-        || second != null && second.trySetAccessible() && ReflectionUtils.invokeMethod(second, options) != null;
+    return limit != null
+            && !(fallback != null
+                && fallback.trySetAccessible()
+                && limit.equals(ReflectionUtils.getField(fallback, null)))
+        || second != null
+            && second.trySetAccessible()
+            && ReflectionUtils.invokeMethod(second, options) != null;
   }
 
   /**

@@ -325,7 +325,13 @@ class ProviderResponsesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"length,client", "length,model", "length,stream", "length,side effect", "content_filter,client"})
+  @CsvSource({
+    "length,client",
+    "length,model",
+    "length,stream",
+    "length,side effect",
+    "content_filter,client"
+  })
   void textThatWasCutOffFailsWithoutARetry(String finish, String api) {
     provider.respond(
         api.equals("client") || api.equals("model")
@@ -339,8 +345,10 @@ class ProviderResponsesTest {
   void aLibrarysDefaultTokenLimitIsNotTheCallers() {
     provider.respond(
         "{'id':'a','type':'message','role':'assistant','model':'m','content':[{'type':'text','text':'Yes'}],'stop_reason':'max_tokens','usage':{'input_tokens':1,'output_tokens':2}}");
-    AnthropicChatOptions options = AnthropicChatOptions.builder().baseUrl(provider.url()).apiKey("dummy").model("m").build();
-    assertThatThrownBy(() -> run(AnthropicChatModel.builder().options(options).build(), "client", 1))
+    AnthropicChatOptions options =
+        AnthropicChatOptions.builder().baseUrl(provider.url()).apiKey("dummy").model("m").build();
+    assertThatThrownBy(
+            () -> run(AnthropicChatModel.builder().options(options).build(), "client", 1))
         .hasMessageContaining("was cut off");
     assertThat(run(model("Anthropic"), "model", 1)).isEqualTo("Yes");
   }
@@ -349,8 +357,14 @@ class ProviderResponsesTest {
   void textThatReachedTheCallersTokenLimitIsRecordedWithItsFinishReason() {
     provider.respond(openAi("'content':'Yes'", "length", USAGE));
     OpenAiChatOptions options =
-        OpenAiChatOptions.builder().baseUrl(provider.url()).apiKey("dummy").model("m").maxCompletionTokens(1).build();
-    assertThat(run(OpenAiChatModel.builder().options(options).build(), "client", 1)).isEqualTo("Yes");
+        OpenAiChatOptions.builder()
+            .baseUrl(provider.url())
+            .apiKey("dummy")
+            .model("m")
+            .maxCompletionTokens(1)
+            .build();
+    assertThat(run(OpenAiChatModel.builder().options(options).build(), "client", 1))
+        .isEqualTo("Yes");
     assertThat(charged)
         .singleElement()
         .satisfies(answer -> assertThat(answer.messages().getFirst().finish()).isEqualTo("LENGTH"));

@@ -19,8 +19,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     unless set
  * @param addresses local overrides for members that have moved, as host:port by node name
  * @param standby whether this learner only replicates the state, for disaster recovery
- * @param avoidSlowNodes whether work moves away from a slow or failing node, unless any node
- *     turns it off
+ * @param avoidSlowNodes whether work moves away from a slow or failing node, unless any node turns
+ *     it off
  */
 @ConfigurationProperties("raftoral")
 record MembershipProperties(

@@ -89,6 +89,7 @@ public class VirtualCluster implements AutoCloseable {
 
   /** Outlives the sessions that {@link EveryStep} opens, but not the test. */
   private final List<String> allowedHandlerFailures = new ArrayList<>();
+
   private final List<String> allowedBugs = new ArrayList<>();
 
   /**

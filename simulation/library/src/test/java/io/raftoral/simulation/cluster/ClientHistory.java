@@ -165,7 +165,10 @@ final class ClientHistory {
   /** Returns a different message with the request ID of an earlier one, if there is any. */
   private Call withOldRequestId(int choice, Update fresh) {
     List<Call> messages =
-        sent.stream().filter(each -> each instanceof Update || each instanceof Signal || each instanceof Start).toList();
+        sent.stream()
+            .filter(
+                each -> each instanceof Update || each instanceof Signal || each instanceof Start)
+            .toList();
     return switch (messages.isEmpty() ? fresh : pick(messages, choice)) {
       case Update(String requestId, String value) ->
           new Update(requestId, Transfer.of(value).to() + Transfer.of(value).from());

@@ -29,7 +29,9 @@ class AllSettledTest {
           .map(each ->
               each.input()
                   + ": "
-                  + Optional.ofNullable(each.failure()).map(Exception::getMessage).orElse("" + each.result()))
+                  + Optional.ofNullable(each.failure())
+                      .map(Exception::getMessage)
+                      .orElse("" + each.result()))
           .toList();
     }
 

@@ -282,11 +282,12 @@ class BugsBlockTest {
   void aSimulatedTestFailsAtOnceWithTheStack() {
     var type = order(BugsBlockTest::dereferenceNull);
 
-    assertThatThrownBy(() -> {
-          try (VirtualCluster cluster = VirtualCluster.of(3).register(type).open()) {
-            cluster.start(type, "a", "").result();
-          }
-        })
+    assertThatThrownBy(
+            () -> {
+              try (VirtualCluster cluster = VirtualCluster.of(3).register(type).open()) {
+                cluster.start(type, "a", "").result();
+              }
+            })
         .isInstanceOf(AssertionError.class)
         .hasMessageContainingAll(NPE + ": no address", "\tat ", "dereferenceNull", "allowBugs");
   }

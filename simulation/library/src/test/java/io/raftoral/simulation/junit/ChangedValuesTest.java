@@ -122,13 +122,14 @@ class ChangedValuesTest {
   /** A simulated cluster fails its test when a run blocks. */
   private void assertDeploymentBlocks(Class<?> workflow, String name) {
     List<String> before = List.copyOf(calls);
-    assertThatThrownBy(() -> {
-          try (VirtualCluster failing = cluster) {
-            isClosed = true;
-            failing.deploy(workflow, calls);
-            cancel();
-          }
-        })
+    assertThatThrownBy(
+            () -> {
+              try (VirtualCluster failing = cluster) {
+                isClosed = true;
+                failing.deploy(workflow, calls);
+                cancel();
+              }
+            })
         .isInstanceOf(AssertionError.class)
         .hasMessageContainingAll("a deployment has changed", "accept-change shop " + name);
     assertThat(calls).isEqualTo(before);

@@ -213,7 +213,12 @@ class EveryDueTimeTest {
     open(1, Owners.LEADER);
     Duration period = Duration.ofSeconds(1);
     ScheduleOptions options = ScheduleOptions.DEFAULT.withStart(MIDNIGHT.plusSeconds(60));
-    schedules.put("s", ScheduleTiming.every(period), billing, "", options.withEnd(MIDNIGHT.plusSeconds(1_260)));
+    schedules.put(
+        "s",
+        ScheduleTiming.every(period),
+        billing,
+        "",
+        options.withEnd(MIDNIGHT.plusSeconds(1_260)));
     outage(ofHours(2));
     cluster.advance(ofMinutes(5));
     assertThat(runs).isEqualTo(ids(period, IntStream.range(60, 1_260).toArray()));
@@ -227,7 +232,11 @@ class EveryDueTimeTest {
       cluster.client().start(poller, id, id, StartOptions.DEFAULT.withQueue(queue));
     }
     schedules.put(
-        "s", ScheduleTiming.every(ofDays(1)), billing, "", ScheduleOptions.DEFAULT.withQueue(queue));
+        "s",
+        ScheduleTiming.every(ofDays(1)),
+        billing,
+        "",
+        ScheduleOptions.DEFAULT.withQueue(queue));
     cluster.advance(ofHours(25));
     ScheduleDescription delayed = schedules.describe("s");
     assertThat(delayed.waiting()).isOne();

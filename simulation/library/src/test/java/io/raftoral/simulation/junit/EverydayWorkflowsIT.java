@@ -133,7 +133,8 @@ class EverydayWorkflowsIT {
           new Case(
               SecondCard.class,
               600,
-              end -> end.isAllOrNothing("card", "parcel") || end.isAllOrNothing("wallet", "parcel")),
+              end ->
+                  end.isAllOrNothing("card", "parcel") || end.isAllOrNothing("wallet", "parcel")),
           new Case(
               Dunning.class,
               2_000,
@@ -141,7 +142,10 @@ class EverydayWorkflowsIT {
           new Case(
               Voucher.class,
               1_500,
-              end -> end.result.equals("redeemed") ? end.keeps("holder") : end.keepsFirstOf("holder")));
+              end ->
+                  end.result.equals("redeemed")
+                      ? end.keeps("holder")
+                      : end.keepsFirstOf("holder")));
 
   /** Stores its answer to each key, and accepts a request that follows its compensation. */
   private static final class FakeProvider implements EverydayWorkflows.Provider {
@@ -172,17 +176,19 @@ class EverydayWorkflowsIT {
       Ledger ledger = ledger(Workflow.id());
       boolean isAccepted =
           send(() ->
-              answers.computeIfAbsent(key, _ -> {
-                if (mayDecline && random.nextInt(100) < 5) {
-                  return false;
-                }
-                ledger.hasLateOrRepeatedEntry |=
-                    ledger.entries.contains(thing)
-                        || ledger.entries.contains("undo " + thing.split("/", 2)[0]);
-                ledger.entries.add(thing);
-                ledger.kept.add(thing);
-                return true;
-              }));
+              answers.computeIfAbsent(
+                  key,
+                  _ -> {
+                    if (mayDecline && random.nextInt(100) < 5) {
+                      return false;
+                    }
+                    ledger.hasLateOrRepeatedEntry |=
+                        ledger.entries.contains(thing)
+                            || ledger.entries.contains("undo " + thing.split("/", 2)[0]);
+                    ledger.entries.add(thing);
+                    ledger.kept.add(thing);
+                    return true;
+                  }));
       if (!isAccepted) {
         throw new Declined();
       }
@@ -194,10 +200,12 @@ class EverydayWorkflowsIT {
       Ledger ledger = ledger(Workflow.id());
       var _ =
           send(() ->
-              answers.computeIfAbsent(key, _ -> {
-                ledger.entries.add("undo " + thing);
-                return ledger.kept.removeIf(each -> each.split("/", 2)[0].equals(thing));
-              }));
+              answers.computeIfAbsent(
+                  key,
+                  _ -> {
+                    ledger.entries.add("undo " + thing);
+                    return ledger.kept.removeIf(each -> each.split("/", 2)[0].equals(thing));
+                  }));
     }
 
     @Override
@@ -289,7 +297,11 @@ class EverydayWorkflowsIT {
   }
 
   private static void plan(
-      RaftoralClient client, Case workflow, String id, SplittableRandom random, List<Event> events) {
+      RaftoralClient client,
+      Case workflow,
+      String id,
+      SplittableRandom random,
+      List<Event> events) {
     int startMs = random.nextInt(500);
     int stopMs = 1 + random.nextInt(workflow.millis);
     int stop = random.nextInt(8);
@@ -308,7 +320,8 @@ class EverydayWorkflowsIT {
     } else if (workflow.type == Dunning.class) {
       events.add(new Event(messageMs, () -> client.find(Dunning.class, id).signal(Dunning::pay)));
     } else if (workflow.type == Voucher.class) {
-      events.add(new Event(messageMs, () -> client.find(Voucher.class, id).update(Voucher::redeem)));
+      events.add(
+          new Event(messageMs, () -> client.find(Voucher.class, id).update(Voucher::redeem)));
     }
   }
 
@@ -377,8 +390,7 @@ class EverydayWorkflowsIT {
       if (isReported) {
         reasons.add("its ledger needs a repair");
       } else {
-        wrong.add(
-            "seed " + seed + ": " + id + " " + run.summary().status() + " " + ledger.entries);
+        wrong.add("seed " + seed + ": " + id + " " + run.summary().status() + " " + ledger.entries);
       }
     }
     statuses.merge(run.summary().status().name(), 1, Integer::sum);

@@ -42,8 +42,16 @@ class ExpiredKeyTest {
 
   @ParameterizedTest
   @CsvSource({
-    "outage, 23", "outage, 25", "outage during the attempt, 23", "outage during the attempt, 25",
-    "pause, 23", "pause, 25", "operator, 23", "operator, 25", "failed run, 23", "failed run, 25"
+    "outage, 23",
+    "outage, 25",
+    "outage during the attempt, 23",
+    "outage during the attempt, 25",
+    "pause, 23",
+    "pause, 25",
+    "operator, 23",
+    "operator, 25",
+    "failed run, 23",
+    "failed run, 25"
   })
   void aStepWaitsForAConfirmationOnceItsRequestIsADayOld(String delay, int hours) {
     service.inject("charge", LOST_REPLY);

@@ -255,7 +255,10 @@ class LeftoverWorkTest {
               cancelSoon(cluster);
               cluster.advance(ofMillis(300));
               assertThatThrownBy(() ->
-                      cluster.client().handle("w", String.class).update("confirm", String.class, ""))
+                      cluster
+                          .client()
+                          .handle("w", String.class)
+                          .update("confirm", String.class, ""))
                   .isInstanceOf(RefusedException.class);
             });
 

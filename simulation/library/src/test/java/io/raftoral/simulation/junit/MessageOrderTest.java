@@ -75,7 +75,10 @@ class MessageOrderTest {
   private static CompletableFuture<Answer> sendUpdate(VirtualCluster cluster, String name) {
     int owner = cluster.nodes().indexOf(cluster.owner("w")) + 1;
     byte[] value = "\"\"".getBytes(StandardCharsets.UTF_8);
-    return cluster.engine(owner).requests().execute(new Request.Signal("w", name, name, value, true));
+    return cluster
+        .engine(owner)
+        .requests()
+        .execute(new Request.Signal("w", name, name, value, true));
   }
 
   // Timers, children and signals
@@ -111,7 +114,9 @@ class MessageOrderTest {
         var run = cluster.start(auction, "w", "");
         var start = cluster.now().plusMillis(500);
         for (int bid = 0; bid < 40; bid++) {
-          cluster.session().runFor(Duration.between(cluster.now(), start.plusSeconds(bid)), () -> false);
+          cluster
+              .session()
+              .runFor(Duration.between(cluster.now(), start.plusSeconds(bid)), () -> false);
           run.signal("bid", bid);
         }
 
@@ -125,7 +130,10 @@ class MessageOrderTest {
   @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
   void eventsThatPileUpKeepTheirOrder(int seed) {
     List<String> kinds =
-        new Random(seed).ints(8, 0, 4).mapToObj(List.of("timer", "child", "signal", "receive")::get).toList();
+        new Random(seed)
+            .ints(8, 0, 4)
+            .mapToObj(List.of("timer", "child", "signal", "receive")::get)
+            .toList();
     var type =
         type(
             "w",
@@ -160,7 +168,9 @@ class MessageOrderTest {
       run.signal("unreceived", "");
       run.signal("busy", "");
       for (int n = 0; n < kinds.size(); n++) {
-        cluster.session().runFor(Duration.between(cluster.now(), start.plusSeconds(2L * n + 2)), () -> false);
+        cluster
+            .session()
+            .runFor(Duration.between(cluster.now(), start.plusSeconds(2L * n + 2)), () -> false);
         switch (kinds.get(n)) {
           case "signal" -> run.signal("event", n);
           case "receive" -> run.signal("letter" + n, n);
@@ -486,7 +496,8 @@ class MessageOrderTest {
     "await, handler, false",
     "fulfilled await, main, true"
   })
-  void aContinuationFinishesTheHandlersThatAReturnWould(String wait, String caller, boolean finishes) {
+  void aContinuationFinishesTheHandlersThatAReturnWould(
+      String wait, String caller, boolean finishes) {
     var type =
         type(
             "w",
@@ -542,7 +553,11 @@ class MessageOrderTest {
                 "w",
                 (context, input) -> {
                   context.onSignal(
-                      "deposit", String.class, _ -> { var _ = catchThrowable(() -> context.await(() -> false)); });
+                      "deposit",
+                      String.class,
+                      _ -> {
+                        var _ = catchThrowable(() -> context.await(() -> false));
+                      });
                   sleep(context, 5);
                   return input.isEmpty() ? context.continueAsNew("next") : input;
                 })

@@ -196,7 +196,8 @@ class OutsideValuesTest {
   void anApplicationsDeserializerCannotDropAFraction() {
     var type = WorkflowType.of("w", 1, Event.class, String.class, (_, event) -> event.toString());
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
-      assertThatThrownBy(() -> cluster.client().start("w", "x", "{\"at\":19.99,\"@type\":\"Seen\"}"))
+      assertThatThrownBy(
+              () -> cluster.client().start("w", "x", "{\"at\":19.99,\"@type\":\"Seen\"}"))
           .hasMessageContaining("has a number that does not fit");
       assertThat(cluster.client().start("w", "w", "{\"at\":19.0,\"@type\":\"Seen\"}").result())
           .isEqualTo("\"Seen[at=19]\"");

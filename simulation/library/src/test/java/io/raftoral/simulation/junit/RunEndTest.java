@@ -709,7 +709,9 @@ class RunEndTest {
         type(
             edition,
             (context, zero) ->
-                context.any(List.<Callable<Integer>>of(() -> Integer.parseInt("-", zero), () -> sleep(context, 60))));
+                context.any(
+                    List.<Callable<Integer>>of(
+                        () -> Integer.parseInt("-", zero), () -> sleep(context, 60))));
     try (VirtualCluster cluster = open(type)) {
       SimulatedRun<Integer> run = cluster.start(type, "w", 0);
       cluster.advance(ofSeconds(1));

@@ -386,8 +386,8 @@ class SagaStepTest {
               Callable<String> order =
                   () ->
                       context.saga(saga ->
-                              undoable(context, saga, "charge")
-                                  + saga.step(() -> call(context, "ship")))
+                          undoable(context, saga, "charge")
+                              + saga.step(() -> call(context, "ship")))
                           + (branchContinues ? call(context, "mail") : "");
               return context.race(List.of(order, () -> sleep(context, 1_500)));
             },
@@ -411,7 +411,9 @@ class SagaStepTest {
                       context.shielded(() -> sleep(context, 5_000));
                     }
                   };
-              return context.all(List.of(charge, () -> sleep(context, 2_000) + call(context, "mail"))).getFirst();
+              return context
+                  .all(List.of(charge, () -> sleep(context, 2_000) + call(context, "mail")))
+                  .getFirst();
             },
             _ -> {});
 
@@ -549,21 +551,27 @@ class SagaStepTest {
       List<Fault> faults =
           name.startsWith("undo")
               ? List.of(Fault.NONE, LATE, LOST_REPLY, REFUSED)
-              : List.of(Fault.NONE, Fault.NONE, LATE, LOST_REPLY, REFUSED, DECLINED_WITH_LOST_REPLY);
+              : List.of(
+                  Fault.NONE, Fault.NONE, LATE, LOST_REPLY, REFUSED, DECLINED_WITH_LOST_REPLY);
       service.inject(
           name,
-          random.ints(random.nextInt(3), 0, faults.size()).mapToObj(faults::get).toArray(Fault[]::new));
+          random
+              .ints(random.nextInt(3), 0, faults.size())
+              .mapToObj(faults::get)
+              .toArray(Fault[]::new));
     }
     String stop = List.of("none", "cancel", "timeout", "continue").get(random.nextInt(4));
     long stopMs = 1 + random.nextLong(random.nextBoolean() ? 5_000 : 30_000);
     if (stop.equals("timeout")) {
       options = options.withTimeout(ofMillis(stopMs));
     }
-    builder = VirtualCluster.of(3).seed(seed).owners(seed % 2 == 0 ? Owners.LEADER : Owners.EVERY_NODE);
+    builder =
+        VirtualCluster.of(3).seed(seed).owners(seed % 2 == 0 ? Owners.LEADER : Owners.EVERY_NODE);
     End end =
         run(
             (context, input) -> {
-              context.onSignal("continue", String.class, (String _) -> context.continueAsNew("next"));
+              context.onSignal(
+                  "continue", String.class, (String _) -> context.continueAsNew("next"));
               return !input.isEmpty()
                   ? input
                   : context.saga(saga -> {

@@ -141,11 +141,15 @@ class SuppliedResultTest {
     for (int i = 0; i < values.length; i++) {
       String json = values[i].replace('\'', '"');
       String request = step + i;
-      Throwable refusal = catchThrowable(() -> cluster.client().completeStepJson("w", step, "", json, request));
+      Throwable refusal =
+          catchThrowable(() -> cluster.client().completeStepJson("w", step, "", json, request));
       if (i == values.length - 1) {
         assertThat(refusal).as(json).isNull();
       } else {
-        assertThat(refusal).as(json).isInstanceOf(RefusedException.class).hasMessageContaining("was not completed");
+        assertThat(refusal)
+            .as(json)
+            .isInstanceOf(RefusedException.class)
+            .hasMessageContaining("was not completed");
       }
     }
   }
@@ -156,11 +160,17 @@ class SuppliedResultTest {
       var run = cluster.start(Lookups::run, "w");
       complete(cluster, "cents", "''", "' '", "'null'", "'5'", "null", "5.5", "5.0");
       complete(cluster, "due", "20270108", "''", "null", "'2027-01-08T00:00:00Z'");
-      complete(cluster, "lines", "[{'sku':1,'cents':2}]", "[{'sku':'a','cents':'2'}]", "[{'sku':'a','cents':2}]");
+      complete(
+          cluster,
+          "lines",
+          "[{'sku':1,'cents':2}]",
+          "[{'sku':'a','cents':'2'}]",
+          "[{'sku':'a','cents':2}]");
       complete(cluster, "coupon", "true", "null");
       complete(cluster, "note", "7", "null");
 
-      assertThat(run.result()).isEqualTo("[5, 2027-01-08T00:00:00Z, [Line[sku=a, cents=2]], Optional.empty, null]");
+      assertThat(run.result())
+          .isEqualTo("[5, 2027-01-08T00:00:00Z, [Line[sku=a, cents=2]], Optional.empty, null]");
     }
   }
 }

@@ -365,14 +365,17 @@ class TaskAdoptionTest {
             RENDER,
             (input, _) -> {
               var _ = work(input, callMs);
-              throw timesOut ? new SocketTimeoutException("Read timed out") : new IOException("503");
+              throw timesOut
+                  ? new SocketTimeoutException("Read timed out")
+                  : new IOException("503");
             })
         .start();
     start("a");
     start("b");
 
     runForMs(7_000);
-    assertThat(events.stream().filter(event -> event.startsWith("begin"))).hasSize(timesOut ? 1 : 2);
+    assertThat(events.stream().filter(event -> event.startsWith("begin")))
+        .hasSize(timesOut ? 1 : 2);
     runForMs(20_000);
     assertThat(events).contains("begin a", "begin b");
   }
@@ -517,7 +520,8 @@ class TaskAdoptionTest {
   }
 
   private SimulatedRun<String> startSaga(String input, int waitSeconds) {
-    return startSaga(input, step -> step.withCancellationWait(Duration.ofSeconds(waitSeconds)), true);
+    return startSaga(
+        input, step -> step.withCancellationWait(Duration.ofSeconds(waitSeconds)), true);
   }
 
   /** A cancellation during a saga's last step comes too late if that step returns. */
@@ -587,7 +591,8 @@ class TaskAdoptionTest {
   @ValueSource(strings = {"local", "task", "failover"})
   void aStepThatFinishesOnCancelPrecedesItsCompensation(String kind) {
     var run =
-        startSaga(kind, step -> step.withTimeout(Duration.ofMinutes(2)).withFinishOnCancel(), false);
+        startSaga(
+            kind, step -> step.withTimeout(Duration.ofMinutes(2)).withFinishOnCancel(), false);
     // A task can be adopted once it has run for a second.
     runForMs(1_500);
     if (kind.equals("failover")) {

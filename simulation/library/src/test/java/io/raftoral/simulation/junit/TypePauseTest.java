@@ -575,7 +575,8 @@ class TypePauseTest {
     assertCompleted(List.of("held"));
     assertThat(statuses("before", "during")).containsOnly(RunStatus.RUNNING);
     cluster.advance(ofMinutes(4));
-    assertThat(statuses("before", "during")).containsExactly(RunStatus.TIMED_OUT, RunStatus.RUNNING);
+    assertThat(statuses("before", "during"))
+        .containsExactly(RunStatus.TIMED_OUT, RunStatus.RUNNING);
     cluster.advance(ofMinutes(10));
     assertThat(statuses("during")).containsOnly(RunStatus.TIMED_OUT);
   }

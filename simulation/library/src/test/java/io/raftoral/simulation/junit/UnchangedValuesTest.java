@@ -68,7 +68,8 @@ class UnchangedValuesTest {
   @ParameterizedTest
   @ValueSource(strings = {"leader", "every-node"})
   void aStepsMapKeepsItsOrderAcrossAFailover(String owners) {
-    try (VirtualCluster cluster = VirtualCluster.of(3).owners(Owners.of(owners)).register(Shipping.class).open()) {
+    try (VirtualCluster cluster =
+        VirtualCluster.of(3).owners(Owners.of(owners)).register(Shipping.class).open()) {
       var run = cluster.start(Shipping::run, "w");
       cluster.advance(Duration.ofSeconds(5));
       var _ = cluster.killOwner("w");
@@ -84,7 +85,12 @@ class UnchangedValuesTest {
   void replicasWhoseSetsHaveOtherOrdersDoNotDiverge(String owners) {
     AtomicInteger calls = new AtomicInteger();
     WorkflowType<Names, Integer> child =
-        WorkflowType.of("child", 1, Names.class, Integer.class, (context, names) -> names.all.size() + context.receive("more", Names.class).all.size());
+        WorkflowType.of(
+            "child",
+            1,
+            Names.class,
+            Integer.class,
+            (context, names) -> names.all.size() + context.receive("more", Names.class).all.size());
     WorkflowType<String, Names> parent =
         WorkflowType.of(
             "parent",
@@ -99,7 +105,8 @@ class UnchangedValuesTest {
               context.sleep(Duration.ofMinutes(started.result()));
               return names;
             });
-    try (VirtualCluster cluster = VirtualCluster.of(3).owners(Owners.of(owners)).register(parent, child).open()) {
+    try (VirtualCluster cluster =
+        VirtualCluster.of(3).owners(Owners.of(owners)).register(parent, child).open()) {
       var run = cluster.start(parent, "w", "");
       cluster.advance(Duration.ofSeconds(5));
       var _ = cluster.killOwner("w");
@@ -119,8 +126,11 @@ class UnchangedValuesTest {
       RaftoralClient client = cluster.client();
       var _ = client.start("w", "w", json("{'tags':['b','a'],'body':{'x':1,'y':[1,2]}}"));
 
-      assertThat(client.start("w", "w", json("{'tags':['a','b'],'body':{'y':[1,2],'x':1}}")).result()).isEqualTo("\"[b, a]\"");
-      assertThatThrownBy(() -> client.start("w", "w", json("{'tags':['b','a'],'body':{'x':1,'y':[2,1]}}")))
+      assertThat(
+              client.start("w", "w", json("{'tags':['a','b'],'body':{'y':[1,2],'x':1}}")).result())
+          .isEqualTo("\"[b, a]\"");
+      assertThatThrownBy(
+              () -> client.start("w", "w", json("{'tags':['b','a'],'body':{'x':1,'y':[2,1]}}")))
           .isInstanceOf(RefusedException.class);
     }
   }
@@ -133,7 +143,8 @@ class UnchangedValuesTest {
 
     public String run(Parcel parcel) {
       Workflow.await(() -> isPaid);
-      return Workflow.receive(parcel.item.isEmpty() ? "empty" : "packed", String.class) + parcel.address;
+      return Workflow.receive(parcel.item.isEmpty() ? "empty" : "packed", String.class)
+          + parcel.address;
     }
 
     @Signal
@@ -164,7 +175,9 @@ class UnchangedValuesTest {
                   () -> client.signal("w", "paid", "r1", misspelled),
                   () -> client.update("w", "redirect", "r2", "[1," + misspelled + "]"),
                   () -> client.query("w", "accepts", misspelled)))
-          .allSatisfy(call -> assertThatThrownBy(call).hasMessageContaining(json("has 'adress', but Parcel declares 'address'")));
+          .allSatisfy(call ->
+              assertThatThrownBy(call)
+                  .hasMessageContaining(json("has 'adress', but Parcel declares 'address'")));
       client.signal("w", "paid", "r3", json("{'event':'ping'}"));
       client.signal("w", "packed", "r4", json("'to '"));
       assertThat(run.result()).isEqualTo("\"to Main St\"");
@@ -229,17 +242,22 @@ class UnchangedValuesTest {
             });
     Supplier<String> inbox = () -> Workflow.receive("confirm", String.class);
     try (VirtualCluster cluster =
-        VirtualCluster.of(3).register(Approval.class).register(Delegating.class, inbox).register(sender).open()) {
+        VirtualCluster.of(3)
+            .register(Approval.class)
+            .register(Delegating.class, inbox)
+            .register(sender)
+            .open()) {
       RaftoralClient client = cluster.client();
       var _ = cluster.start(Approval::run, "closed");
       var open = cluster.start(Delegating::run, "open");
 
-      assertThatThrownBy(() -> client.signal("closed", "confirm", "r1", "null")).hasMessageContaining("it receives [approve]");
+      assertThatThrownBy(() -> client.signal("closed", "confirm", "r1", "null"))
+          .hasMessageContaining("it receives [approve]");
       assertThat(cluster.start(sender, "s", "closed").result()).contains("it receives [approve]");
-      assertThatThrownBy(() -> client.signal("open", "aprove", "r2", "null")).hasMessageContaining("it receives [approve]");
+      assertThatThrownBy(() -> client.signal("open", "aprove", "r2", "null"))
+          .hasMessageContaining("it receives [approve]");
       client.signal("open", "confirm", "r3", "\"yes\"");
       assertThat(open.result()).isEqualTo("yes");
     }
   }
-
 }

@@ -20,8 +20,8 @@ import java.util.function.LongSupplier;
 
 /**
  * The remote service of payment programs. It stores the response to each key for a day, including a
- * decline, and repeats it even after a refund. It accepts a charge that its refund has
- * overtaken, unless the step declares that it does not.
+ * decline, and repeats it even after a refund. It accepts a charge that its refund has overtaken,
+ * unless the step declares that it does not.
  */
 public final class Bank {
   public static final TaskType<String, String> CHARGE =

@@ -301,7 +301,8 @@ final class Laws {
         .stream()
         .takeWhile(entry -> !(entry.kind().equals("effect") && entry.value().startsWith("\"run")))
         .anyMatch(entry ->
-            entry.kind().matches("timer-fired|child-end") || entry.name().matches("letter|.*reply.*"));
+            entry.kind().matches("timer-fired|child-end")
+                || entry.name().matches("letter|.*reply.*"));
   }
 
   // Law 2

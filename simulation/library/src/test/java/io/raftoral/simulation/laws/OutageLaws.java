@@ -66,10 +66,7 @@ final class OutageLaws {
   private void checkAttempt(Call call) {
     long runStartMs =
         execution.recoveriesMs.stream().filter(ms -> ms <= call.sentMs).reduce(0L, Math::max);
-    List<Call> sameKey =
-        bank.calls.stream()
-            .filter(other -> other.key.equals(call.key))
-            .toList();
+    List<Call> sameKey = bank.calls.stream().filter(other -> other.key.equals(call.key)).toList();
     List<Call> attempts =
         sameKey.stream()
             .filter(other -> other.sentMs >= runStartMs && other.sentMs <= call.sentMs)
@@ -146,7 +143,10 @@ final class OutageLaws {
     boolean hasAnswer =
         Set.of(Bank.Fault.NONE, Bank.Fault.SLOW, Bank.Fault.DECLINE).contains(last.fault)
             || last.fault == Bank.Fault.DOWN && last.item.endsWith("at_most_once");
-    require(hasAnswer && !hasLostItsNode(last) || mayEndInDoubt(last), OutageRule.SAGA_DOES_NOT_ABANDON_A_STEP, last);
+    require(
+        hasAnswer && !hasLostItsNode(last) || mayEndInDoubt(last),
+        OutageRule.SAGA_DOES_NOT_ABANDON_A_STEP,
+        last);
   }
 
   /** Whether a saga may go on without an answer to this last request of a step. */

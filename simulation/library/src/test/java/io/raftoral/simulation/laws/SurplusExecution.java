@@ -127,8 +127,7 @@ final class SurplusExecution {
         boolean isAtMostOnce =
             program
                 .statements()
-                .anyMatch(each ->
-                    each.name().equals(wait.name()) && each.has(Option.AT_MOST_ONCE));
+                .anyMatch(each -> each.name().equals(wait.name()) && each.has(Option.AT_MOST_ONCE));
         if (scenario.givesUp() || isAtMostOnce) {
           client.failStep(run.workflowId(), wait.name(), requestId);
         } else {

@@ -331,7 +331,12 @@ final class SurplusLaws {
         sagaOf(named).kind() == Kind.SAGA
             && !isCompensated(named)
             && !has("returned", named)
-            && named.tree().anyMatch(each -> ACTIONS.contains(each.kind()) && has("returned", each) && each.kind() != Kind.READ);
+            && named
+                .tree()
+                .anyMatch(each ->
+                    ACTIONS.contains(each.kind())
+                        && has("returned", each)
+                        && each.kind() != Kind.READ);
     return hasFailedAfterWork
         || named.payments().anyMatch(this::mayBeSurplus)
         || named.tree().anyMatch(each -> each.kind() == Kind.CHILD && mayBeLeftBehind(each))
@@ -347,8 +352,7 @@ final class SurplusLaws {
       return false;
     }
     // A child that is still open can charge after its parent's refund.
-    boolean isSettled =
-        isCompensated(pay) && ancestors(pay).noneMatch(this::hasOutlivedItsWait);
+    boolean isSettled = isCompensated(pay) && ancestors(pay).noneMatch(this::hasOutlivedItsWait);
     if (!has("returned", pay)) {
       return mayLackAnswer(pay) && !(isSettled && pay.has(Option.REJECTS_LATE_REQUESTS));
     }
@@ -544,7 +548,10 @@ final class SurplusLaws {
     return branch.owner.blocks().get(branch.index).stream()
         .flatMap(Statement::tree)
         .filter(each -> ACTIONS.contains(each.kind()) && has("ended", each))
-        .filter(each -> ancestors(each).takeWhile(outer -> !outer.equals(branch.owner)).noneMatch(outer -> outer.kind() == Kind.CHILD))
+        .filter(each ->
+            ancestors(each)
+                .takeWhile(outer -> !outer.equals(branch.owner))
+                .noneMatch(outer -> outer.kind() == Kind.CHILD))
         .max(Comparator.comparingLong(each -> note("ended", each).position));
   }
 

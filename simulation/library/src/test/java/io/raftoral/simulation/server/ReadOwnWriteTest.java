@@ -48,7 +48,10 @@ class ReadOwnWriteTest {
           ServerStep.readOwnWrite(
               1 + i % 3, new byte[] {1}, 1 + (i + 1) % 3, new byte[] {0}, minSequence));
     }
-    ServerSimulation.of(Tally::new).faults(FaultPlan.fromSeed(seed)).run(steps).assertLinearizable();
+    ServerSimulation.of(Tally::new)
+        .faults(FaultPlan.fromSeed(seed))
+        .run(steps)
+        .assertLinearizable();
   }
 
   @Test

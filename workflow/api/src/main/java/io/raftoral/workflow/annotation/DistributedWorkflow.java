@@ -61,9 +61,9 @@ public @interface DistributedWorkflow {
   String[] searchable() default {};
 
   /**
-   * Further exceptions that indicate a bug in the workflow code, as {@code NullPointerException} does.
-   * They block the run until fixed code is deployed, instead of compensating and failing it. See
-   * {@link io.raftoral.workflow.WorkflowType#withSuspendOn}.
+   * Further exceptions that indicate a bug in the workflow code, as {@code NullPointerException}
+   * does. They block the run until fixed code is deployed, instead of compensating and failing it.
+   * See {@link io.raftoral.workflow.WorkflowType#withSuspendOn}.
    */
   Class<? extends Throwable>[] suspendOn() default {};
 }

@@ -25,7 +25,8 @@ import java.lang.annotation.Target;
  *       signals or cancels another run, computes for a second, or records 256 entries or 64 KiB.
  *       Handlers still run before the run completes, with a {@code late-message} warning.
  *   <li>The same applies to a message that has arrived after the signal which that wait received,
- *       or over 100 ms after the end of its sleep or child. In the latter case, an update is refused.
+ *       or over 100 ms after the end of its sleep or child. In the latter case, an update is
+ *       refused.
  *   <li>If clients keep sending messages to a run that is trying to end, the owner delays each
  *       message by up to a second, so that the run can end.
  *   <li>If messages cause the end to be discarded 16 times in a row, or the journal is full, the

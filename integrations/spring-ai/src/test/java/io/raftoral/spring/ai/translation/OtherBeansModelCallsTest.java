@@ -124,7 +124,8 @@ class OtherBeansModelCallsTest {
 
   @Test
   void anUnwrappedModelIsRefusedOutsideASideEffect() {
-    assertThatThrownBy(client.start(Router::run, "outside", false)::result).hasMessageContaining("is not durable");
+    assertThatThrownBy(client.start(Router::run, "outside", false)::result)
+        .hasMessageContaining("is not durable");
     assertThat(PROVIDER.requests()).isEmpty();
 
     assertThat(client.start(Router::run, "inside", true).result()).isEqualTo("ouioui");

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * <p>A test method may also declare a parameter of type {@link
  * io.raftoral.simulation.junit.SimulatedCluster}. It receives a three-node cluster that runs in
  * virtual time with the application's workflows, beans, queues and schedules. During the test, the
- * application's client and outbox use that cluster instead of the node. See also {@link #injectBuilder}.
+ * application's client and outbox use that cluster instead of the node. See also {@link
+ * #injectBuilder}.
  */
 @Documented
 @Inherited
@@ -25,8 +26,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith({RunReset.class, SimulatedClusterParameter.class})
 public @interface AutoConfigureRaftoral {
   /**
-   * Whether all runs of the test node are terminated and deleted before each test, so that tests can
-   * reuse workflow IDs. Schedules and queues stay.
+   * Whether all runs of the test node are terminated and deleted before each test, so that tests
+   * can reuse workflow IDs. Schedules and queues stay.
    */
   boolean resetRuns() default true;
 

@@ -88,7 +88,10 @@ final class SimulatedApplication implements AutoCloseable {
     Deadline deadline = Deadline.after(DECLARATION_TIMEOUT);
     // An earlier test may have deleted a schedule, so the wait can time out.
     while (!deadline.isOver()
-        && !node.schedules().list().stream().map(each -> each.id()).toList().containsAll(declared)) {
+        && !node.schedules().list().stream()
+            .map(each -> each.id())
+            .toList()
+            .containsAll(declared)) {
       LockSupport.parkNanos(10_000_000);
     }
   }
@@ -97,7 +100,9 @@ final class SimulatedApplication implements AutoCloseable {
     node.queues().list().forEach(each -> simulated.queues().declare(each.name(), each.limits()));
     for (ScheduleDescription withoutInput : node.schedules().list()) {
       ScheduleDescription each = node.schedules().describe(withoutInput.id());
-      simulated.schedules().put(each.id(), each.timing(), each.type(), each.input(), each.options());
+      simulated
+          .schedules()
+          .put(each.id(), each.timing(), each.type(), each.input(), each.options());
       if (each.paused()) {
         simulated.schedules().pause(each.id());
       } else {

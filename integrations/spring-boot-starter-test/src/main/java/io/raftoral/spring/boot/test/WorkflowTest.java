@@ -46,8 +46,8 @@ public @interface WorkflowTest {
   Filter[] excludeFilters() default {};
 
   /**
-   * Whether all runs of the test node are terminated and deleted before each test, so that tests can
-   * reuse workflow IDs. Schedules and queues stay.
+   * Whether all runs of the test node are terminated and deleted before each test, so that tests
+   * can reuse workflow IDs. Schedules and queues stay.
    */
   @AliasFor(annotation = AutoConfigureRaftoral.class)
   boolean resetRuns() default true;

@@ -27,7 +27,8 @@ import org.junit.jupiter.params.provider.FieldSource;
  * line has a phrase of its findings, which are errors unless it starts with "note:".
  */
 class MisuseLintTest {
-  static final List<String> FILES = List.of("steps.txt", "cleanup-and-writes.txt", "time.txt", "continuations.txt");
+  static final List<String> FILES =
+      List.of("steps.txt", "cleanup-and-writes.txt", "time.txt", "continuations.txt");
 
   private static final List<String> LINT =
       List.of("-processor", WorkflowProcessor.class.getName(), "-Xmaxerrs", "1000");

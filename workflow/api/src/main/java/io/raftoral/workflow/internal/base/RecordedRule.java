@@ -240,7 +240,9 @@ public enum RecordedRule {
 
   // Exceptions. Each row protects the entries of code that inspected a replayed exception.
 
-  /** Exceptions that indicate bugs block the run. Protects code that caught one, and then waited. */
+  /**
+   * Exceptions that indicate bugs block the run. Protects code that caught one, and then waited.
+   */
   BUGS_BLOCK(Scope.JOURNAL, 11),
 
   /** A rebuilt exception has its causes and stack frames. */

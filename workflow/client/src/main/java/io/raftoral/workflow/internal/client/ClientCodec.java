@@ -366,7 +366,8 @@ public final class ClientCodec {
         in.getFail(),
         in.getRun(),
         in.getBy(),
-        in.hasPosition() ? in.getPosition() : Request.DecideStep.OPEN_RUN, in.getConfirmed());
+        in.hasPosition() ? in.getPosition() : Request.DecideStep.OPEN_RUN,
+        in.getConfirmed());
   }
 
   private static Request.Cancel cancel(ClientProto.Cancel in) {

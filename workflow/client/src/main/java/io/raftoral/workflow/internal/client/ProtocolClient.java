@@ -605,7 +605,9 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
               false,
               number,
               callerIdentity,
-              RestartPoint.forRetry(this, latest, step, confirmed ? onWarning : RunTargets::refuseUnconfirmed), confirmed));
+              RestartPoint.forRetry(
+                  this, latest, step, confirmed ? onWarning : RunTargets::refuseUnconfirmed),
+              confirmed));
     }
   }
 
@@ -652,7 +654,14 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   void endBackoff(String id, String step, boolean fail, String requestId, boolean confirmed) {
     sendCommand(
         new Request.DecideStep(
-            id, requestId, step, fail, run, callerIdentity, Request.DecideStep.OPEN_RUN, confirmed));
+            id,
+            requestId,
+            step,
+            fail,
+            run,
+            callerIdentity,
+            Request.DecideStep.OPEN_RUN,
+            confirmed));
   }
 
   @Override

@@ -48,7 +48,8 @@ public final class ProtocolSchedules implements Schedules {
   /** The revision that a schedule must have for a change to be accepted; empty for any. */
   private final String expectedRevision;
 
-  ProtocolSchedules(Function<Request, Answer> sender, Payloads payloads, Consumer<ScheduleDeclaration> declarer) {
+  ProtocolSchedules(
+      Function<Request, Answer> sender, Payloads payloads, Consumer<ScheduleDeclaration> declarer) {
     this(sender, payloads, declarer, "");
   }
 

@@ -23,8 +23,7 @@ public final class RunTargets {
   private RunTargets() {}
 
   /**
-   * Restarts a workflow from its suggested point. It is refused if a step has made it unsafe
-   * since.
+   * Restarts a workflow from its suggested point. It is refused if a step has made it unsafe since.
    */
   public static void restartAsPlanned(
       RaftoralClient client, String id, RestartPlan plan, LaterSignals later, String requestId) {
@@ -151,7 +150,8 @@ public final class RunTargets {
             Objects.requireNonNullElse(json, "null"),
             Request.CompleteStep.PREVIEW_ID);
     if (json != null && preview.problem() != null) {
-      throw new RefusedException(RefusedException.Code.BAD_REQUEST,
+      throw new RefusedException(
+          RefusedException.Code.BAD_REQUEST,
           DecodingErrors.open(preview.problem(), protocol.envelopes()));
     }
     return Objects.requireNonNullElse(preview.resultType(), "");

@@ -46,7 +46,12 @@ public record ScheduleStarts(int started, int buffered, int existing) {
 
   /** Backfills a schedule. */
   public static Report backfill(
-      RaftoralClient client, ProtocolSchedules schedules, String id, Instant from, Instant to, boolean confirmed) {
+      RaftoralClient client,
+      ProtocolSchedules schedules,
+      String id,
+      Instant from,
+      Instant to,
+      boolean confirmed) {
     List<Instant> times = schedules.backfillTimes(id, from, to);
     Schedule.Progress before = schedules.progress(id);
     List<Long> added =
@@ -59,7 +64,9 @@ public record ScheduleStarts(int started, int buffered, int existing) {
     return report(
         schedules,
         id,
-        () -> schedules.backfillWithWarning(id, from, to, confirmed, () -> await(schedules, id, expected)),
+        () ->
+            schedules.backfillWithWarning(
+                id, from, to, confirmed, () -> await(schedules, id, expected)),
         after -> {
           if (handled(after) < expected) {
             return null;

@@ -22,8 +22,8 @@ import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.introspect.AnnotatedField;
 
 /**
- * Finds JSON that overrides a field that only a constructor assigns. A caller could forge a total in
- * that way, but ignoring the JSON would lose a generated ID. The field is computed, and not
+ * Finds JSON that overrides a field that only a constructor assigns. A caller could forge a total
+ * in that way, but ignoring the JSON would lose a generated ID. The field is computed, and not
  * generated, if two constructions agree on it.
  */
 final class ComputedFields {
@@ -44,7 +44,9 @@ final class ComputedFields {
   static boolean overrides(@Nullable Object value, @Nullable Object initial, boolean hasArguments) {
     return !isPlaceholder(initial, hasArguments)
         && !Objects.deepEquals(initial, value)
-        && !(initial instanceof BigDecimal one && value instanceof BigDecimal other && one.compareTo(other) == 0);
+        && !(initial instanceof BigDecimal one
+            && value instanceof BigDecimal other
+            && one.compareTo(other) == 0);
   }
 
   /**
@@ -54,7 +56,10 @@ final class ComputedFields {
    */
   static void check(String what, Type type, byte[] json) {
     Findings findings = new Findings(new ArrayList<>());
-    Payloads.ofRequests().reader(type).withAttribute(FINDINGS, findings).readValue(JsonBytes.padded(json));
+    Payloads.ofRequests()
+        .reader(type)
+        .withAttribute(FINDINGS, findings)
+        .readValue(JsonBytes.padded(json));
     if (!findings.fields.isEmpty()) {
       throw new PayloadException(
           what
@@ -89,7 +94,10 @@ final class ComputedFields {
       @Nullable Object initial,
       Supplier<Object> constructor,
       DeserializationContext context) {
-    if (initial != null && isImmutable(initial) && context.getAttribute(FINDINGS) instanceof Findings findings && !mayBeCurrentTime(initial)) {
+    if (initial != null
+        && isImmutable(initial)
+        && context.getAttribute(FINDINGS) instanceof Findings findings
+        && !mayBeCurrentTime(initial)) {
       // Nested beans have been checked, and checking them again would take exponential time.
       context.setAttribute(FINDINGS, false);
       if (Objects.equals(initial, field.getValue(constructor.get()))) {
@@ -103,7 +111,8 @@ final class ComputedFields {
   private static boolean isImmutable(Object value) {
     Class<?> type = value.getClass();
     return RoundTripCheck.isPlatform(type)
-        ? PlatformValues.contains(type.getName().replace('.', '/')) && !(value instanceof Collection || value instanceof Map)
+        ? PlatformValues.contains(type.getName().replace('.', '/'))
+                && !(value instanceof Collection || value instanceof Map)
             || type.getName().startsWith("java.util.ImmutableCollections")
         : value instanceof Enum
             || !type.isArray()

@@ -72,7 +72,8 @@ public final class DecodingErrors {
       return message;
     }
     String sealed = message.substring(start + REFUSED.length());
-    boolean isOneEnvelope = Envelopes.isSealed(sealed) && sealed.indexOf(')') == sealed.length() - 1;
+    boolean isOneEnvelope =
+        Envelopes.isSealed(sealed) && sealed.indexOf(')') == sealed.length() - 1;
     String reason = isOneEnvelope ? envelopes.showText(sealed) : "";
     return message.substring(0, start)
         + (reason.startsWith(REFUSED)

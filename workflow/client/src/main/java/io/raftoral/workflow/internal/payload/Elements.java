@@ -30,9 +30,9 @@ import tools.jackson.databind.type.CollectionType;
 import tools.jackson.databind.type.MapType;
 
 /**
- * Customizes Jackson's serializers. Sets without a kept order are sorted, and
- * decimals in untyped collections as {@link ExactNumbers.Decimal}. Lossy serializers are replaced
- * by ones that preserve or reject the value.
+ * Customizes Jackson's serializers. Sets without a kept order are sorted, and decimals in untyped
+ * collections as {@link ExactNumbers.Decimal}. Lossy serializers are replaced by ones that preserve
+ * or reject the value.
  */
 final class Elements extends ValueSerializerModifier {
   private static final long serialVersionUID = 1L;

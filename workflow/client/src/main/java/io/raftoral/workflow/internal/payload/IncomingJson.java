@@ -119,7 +119,8 @@ public final class IncomingJson {
    * @param reencoded the result of decoding {@code json} and encoding it again
    * @param showsValues whether the description may contain what was read
    */
-  public static @Nullable String findConversion(byte[] json, byte[] reencoded, boolean showsValues) {
+  public static @Nullable String findConversion(
+      byte[] json, byte[] reencoded, boolean showsValues) {
     return findConversion("", JsonTrees.parse(json), JsonTrees.parse(reencoded), showsValues);
   }
 
@@ -127,20 +128,37 @@ public final class IncomingJson {
       String path, Object sent, Object read, boolean showsValues) {
     String prefix = path.isEmpty() ? "" : path + ".";
     String found = null;
-    if (sent instanceof Map<?, ?> properties && read instanceof Map<?, ?> others && properties.keySet().equals(others.keySet())) {
+    if (sent instanceof Map<?, ?> properties
+        && read instanceof Map<?, ?> others
+        && properties.keySet().equals(others.keySet())) {
       for (Map.Entry<?, ?> each : properties.entrySet()) {
-        found = found != null ? found : findConversion(prefix + each.getKey(), each.getValue(), Objects.requireNonNull(others.get(each.getKey())), showsValues);
+        found =
+            found != null
+                ? found
+                : findConversion(
+                    prefix + each.getKey(),
+                    each.getValue(),
+                    Objects.requireNonNull(others.get(each.getKey())),
+                    showsValues);
       }
-    } else if (sent instanceof List<?> elements && read instanceof List<?> others && elements.size() == others.size()) {
+    } else if (sent instanceof List<?> elements
+        && read instanceof List<?> others
+        && elements.size() == others.size()) {
       for (int i = 0; found == null && i < elements.size(); i++) {
         found = findConversion(prefix + i, elements.get(i), others.get(i), showsValues);
       }
-      return found == null || new HashSet<Object>(elements).equals(new HashSet<Object>(others)) ? null : found;
-    } else if (JsonTrees.isNumber(sent) && JsonTrees.isNumber(read) ? number(sent).compareTo(number(read)) != 0 : !sent.equals(read)) {
+      return found == null || new HashSet<Object>(elements).equals(new HashSet<Object>(others))
+          ? null
+          : found;
+    } else if (JsonTrees.isNumber(sent) && JsonTrees.isNumber(read)
+        ? number(sent).compareTo(number(read)) != 0
+        : !sent.equals(read)) {
       found =
           (path.isEmpty() ? "the value" : path)
               + " would be read as "
-              + (showsValues ? Texts.cut(Payloads.text(JsonTrees.write(read)), 100) : "another value");
+              + (showsValues
+                  ? Texts.cut(Payloads.text(JsonTrees.write(read)), 100)
+                  : "another value");
     }
     return found;
   }

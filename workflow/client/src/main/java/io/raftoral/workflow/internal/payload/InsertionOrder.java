@@ -45,8 +45,8 @@ import tools.jackson.databind.type.MapType;
 
 /**
  * Keeps the order of maps and sets that have one. They are written in that order, and read in the
- * order of their JSON. Other maps and sets are still sorted, so that what a run sees does not depend
- * on a JVM's hash order.
+ * order of their JSON. Other maps and sets are still sorted, so that what a run sees does not
+ * depend on a JVM's hash order.
  */
 final class InsertionOrder {
   /** The attribute that tells whether a writer or reader has this module. */
@@ -156,11 +156,10 @@ final class InsertionOrder {
       Comparator<@Nullable Object> byRank =
           (one, other) -> Integer.compare(ranks.getOrDefault(one, 0), ranks.getOrDefault(other, 0));
       Map<@Nullable Object, @Nullable Object> ranked = new TreeMap<>(byRank);
-      map.forEach(
-          (key, value) -> {
-            ranks.put(key, ranks.size());
-            ranked.put(key, value);
-          });
+      map.forEach((key, value) -> {
+        ranks.put(key, ranks.size());
+        ranked.put(key, value);
+      });
       return ranked;
     }
 
@@ -200,7 +199,12 @@ final class InsertionOrder {
         BeanDescription.Supplier bean,
         ValueDeserializer<?> usual) {
       return bean.getBeanClass() == Set.class || bean.getBeanClass() == HashSet.class
-          ? new Linked(usual, config.getTypeFactory().constructCollectionType(LinkedHashSet.class, type.getContentType()), bean.getBeanClass().isInterface())
+          ? new Linked(
+              usual,
+              config
+                  .getTypeFactory()
+                  .constructCollectionType(LinkedHashSet.class, type.getContentType()),
+              bean.getBeanClass().isInterface())
           : usual;
     }
 
@@ -210,8 +214,14 @@ final class InsertionOrder {
         MapType type,
         BeanDescription.Supplier bean,
         ValueDeserializer<?> usual) {
-      return bean.getBeanClass() == Map.class && type.getKeyType().isEnumType() || bean.getBeanClass() == HashMap.class
-          ? new Linked(usual, config.getTypeFactory().constructMapType(LinkedHashMap.class, type.getKeyType(), type.getContentType()), bean.getBeanClass().isInterface())
+      return bean.getBeanClass() == Map.class && type.getKeyType().isEnumType()
+              || bean.getBeanClass() == HashMap.class
+          ? new Linked(
+              usual,
+              config
+                  .getTypeFactory()
+                  .constructMapType(LinkedHashMap.class, type.getKeyType(), type.getContentType()),
+              bean.getBeanClass().isInterface())
           : usual;
     }
   }
@@ -243,7 +253,8 @@ final class InsertionOrder {
     @SuppressWarnings({"unchecked", "rawtypes"}) // the key class is an enum
     public Object deserialize(JsonParser parser, DeserializationContext context) {
       Object value = super.deserialize(parser, context);
-      Class key = (linked.isMapLikeType() ? linked.getKeyType() : linked.getContentType()).getRawClass();
+      Class key =
+          (linked.isMapLikeType() ? linked.getKeyType() : linked.getContentType()).getRawClass();
       if (!isDeclaredAsInterface || !key.isEnum()) {
         return value;
       }

@@ -455,7 +455,13 @@ final class LostState {
     }
     if (isBuiltIn(copy.getClass())) {
       // Where the declared type is Object, a bean is read as a map. The reader may know its class.
-      return readBack(type, value, Payloads.bytes(payloads.has(Codec.Capability.INSERTION_ORDER) ? Mappers.orderedText(value) : text(value)));
+      return readBack(
+          type,
+          value,
+          Payloads.bytes(
+              payloads.has(Codec.Capability.INSERTION_ORDER)
+                  ? Mappers.orderedText(value)
+                  : text(value)));
     }
     if (value instanceof Message message) {
       if (value.equals(copy)) {

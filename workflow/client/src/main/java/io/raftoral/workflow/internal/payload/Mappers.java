@@ -89,12 +89,17 @@ final class Mappers {
   /** From format 11 on, maps and sets keep their order. */
   static final class Format11 {
     static final JsonMapper RUNS = withOrder(FORMAT_8);
-    static final JsonMapper REQUESTS = withOrder(FORMAT_8_REQUESTS, InsertionOrder.forOlderReaders());
+    static final JsonMapper REQUESTS =
+        withOrder(FORMAT_8_REQUESTS, InsertionOrder.forOlderReaders());
 
     private Format11() {}
 
     private static JsonMapper withOrder(JsonMapper mapper, JacksonModule... additions) {
-      return mapper.rebuild().addModules(NumberRanges.module(), InsertionOrder.module()).addModules(additions).build();
+      return mapper
+          .rebuild()
+          .addModules(NumberRanges.module(), InsertionOrder.module())
+          .addModules(additions)
+          .build();
     }
   }
 

@@ -12,7 +12,8 @@ public final class Misspellings {
 
   /**
    * Whether two names differ only in case and separators, and in doubled letters or one edit of a
-   * letter. Short names must be closer, because "date" and "data" are both words. Digits must agree.
+   * letter. Short names must be closer, because "date" and "data" are both words. Digits must
+   * agree.
    */
   public static boolean resembles(String name, String other) {
     String one = normalize(name);
@@ -23,18 +24,20 @@ public final class Misspellings {
       start++;
     }
     int end = 0;
-    while (start + end < shorter && one.charAt(one.length() - 1 - end) == two.charAt(two.length() - 1 - end)) {
+    while (start + end < shorter
+        && one.charAt(one.length() - 1 - end) == two.charAt(two.length() - 1 - end)) {
       end++;
     }
     String removed = one.substring(start, one.length() - end);
     String added = two.substring(start, two.length() - end);
-    boolean isOneEdit = switch (removed.length() + added.length()) {
-      case 0 -> true;
-      case 1 -> shorter >= 3;
-      case 2 -> shorter >= 5 && removed.length() == 1;
-      case 4 -> shorter >= 3 && added.contentEquals(new StringBuilder(removed).reverse());
-      default -> false;
-    };
+    boolean isOneEdit =
+        switch (removed.length() + added.length()) {
+          case 0 -> true;
+          case 1 -> shorter >= 3;
+          case 2 -> shorter >= 5 && removed.length() == 1;
+          case 4 -> shorter >= 3 && added.contentEquals(new StringBuilder(removed).reverse());
+          default -> false;
+        };
     return isOneEdit && (removed + added).chars().allMatch(Character::isLetter)
         || undouble(one).equals(undouble(two));
   }

@@ -34,7 +34,10 @@ final class NumericTimes {
    * @throws PayloadException if it is a number that is evidently not in the unit of its type
    */
   static void check(String what, JavaType type, Object node) {
-    String text = JsonTrees.isNumber(node) ? Payloads.text(JsonTrees.write(node)) : node instanceof String quoted ? quoted : "";
+    String text =
+        JsonTrees.isNumber(node)
+            ? Payloads.text(JsonTrees.write(node))
+            : node instanceof String quoted ? quoted : "";
     if (!NUMBER.matcher(text).matches()) {
       return;
     }

@@ -112,7 +112,10 @@ final class PropertyNames {
   /** Jackson reads a blank string as null for a number, a time or a UUID. */
   private void checkBlank(JavaType type, String text) {
     Class<?> raw = type.getRawClass();
-    if (raw != String.class && raw != Void.class && RoundTripCheck.isPlatform(raw) && isReadAsNull(raw, text)) {
+    if (raw != String.class
+        && raw != Void.class
+        && RoundTripCheck.isPlatform(raw)
+        && isReadAsNull(raw, text)) {
       throw new PayloadException(
           what
               + " has an empty string for a value of type "

@@ -199,7 +199,8 @@ final class SetterlessProperties extends DelegatingDeserializer {
     return parser;
   }
 
-  private static boolean returns(Object bean, BeanPropertyDefinition property, String json, DeserializationContext context) {
+  private static boolean returns(
+      Object bean, BeanPropertyDefinition property, String json, DeserializationContext context) {
     try {
       property.getAccessor().fixAccess(false);
       Object value = property.getAccessor().getValue(bean);
@@ -227,7 +228,11 @@ final class SetterlessProperties extends DelegatingDeserializer {
   }
 
   private void restore(
-      Object bean, Supplier<Object> constructor, BeanPropertyDefinition property, String json, DeserializationContext context) {
+      Object bean,
+      Supplier<Object> constructor,
+      BeanPropertyDefinition property,
+      String json,
+      DeserializationContext context) {
     for (AnnotatedField field : fields.candidatesFor(property)) {
       // Otherwise the getter must confirm that the JSON was the value of this field.
       boolean isCertain =
@@ -257,7 +262,9 @@ final class SetterlessProperties extends DelegatingDeserializer {
       boolean overrides = ComputedFields.overrides(value, initial, arguments > 0);
       Runnable undo = store(bean, property, field, value, context);
       if (isCertain || returnsInAnyOrder(bean, property, json, context)) {
-        if (overrides && Modifier.isFinal(field.getModifiers()) && ComputedFields.hasOneConstruction(bean.getClass(), arguments)) {
+        if (overrides
+            && Modifier.isFinal(field.getModifiers())
+            && ComputedFields.hasOneConstruction(bean.getClass(), arguments)) {
           ComputedFields.onOverride(field, initial, constructor, context);
         }
         return;

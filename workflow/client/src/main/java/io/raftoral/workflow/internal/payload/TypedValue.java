@@ -48,8 +48,8 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
   }
 
   /**
-   * Returns whether two encodings are equal, apart from the order of maps and sets. A copy of {@code
-   * Map.of} has another order in each JVM.
+   * Returns whether two encodings are equal, apart from the order of maps and sets. A copy of
+   * {@code Map.of} has another order in each JVM.
    *
    * @param json the encoding of this value
    */
@@ -127,7 +127,8 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
         return Objects.equals(
             properties.get(ExceptionValues.MESSAGE), others.get(ExceptionValues.MESSAGE));
       }
-      Set<String> derived = ExceptionValues.derivedProperties(layout.beans.get(path), properties.keySet());
+      Set<String> derived =
+          ExceptionValues.derivedProperties(layout.beans.get(path), properties.keySet());
       properties.keySet().removeAll(derived);
       others.keySet().removeAll(derived);
     }
@@ -153,7 +154,11 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
   }
 
   private static boolean isCompatibleSet(
-      JsonPointer path, List<?> elements, List<?> others, @Nullable Object reencoded, Layout layout) {
+      JsonPointer path,
+      List<?> elements,
+      List<?> others,
+      @Nullable Object reencoded,
+      Layout layout) {
     // Trying the likely counterparts first keeps the search linear.
     Map<Long, Deque<Integer>> byContent = new HashMap<>();
     Set<Integer> unmatched = new LinkedHashSet<>();
@@ -171,7 +176,9 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
                       at,
                       element,
                       others.get(other),
-                      reencoded instanceof List<?> list && other < list.size() ? list.get(other) : null,
+                      reencoded instanceof List<?> list && other < list.size()
+                          ? list.get(other)
+                          : null,
                       layout)
                   && unmatched.remove(other);
       Deque<Integer> likely = byContent.getOrDefault(contentHash(element), new ArrayDeque<>());

@@ -148,7 +148,8 @@ public final class UnknownProperties {
     }
   }
 
-  private static void merge(Object original, Object known, Object target, boolean isParameterList, boolean keepsOrder) {
+  private static void merge(
+      Object original, Object known, Object target, boolean isParameterList, boolean keepsOrder) {
     Map<String, Object> properties = JsonTrees.properties(original);
     Map<String, Object> knownProperties = JsonTrees.properties(known);
     Map<String, Object> targets = JsonTrees.properties(target);

@@ -84,7 +84,9 @@ final class ValueFingerprint {
     return new ValueFingerprint(Set.of(), null).fingerprint(value);
   }
 
-  /** Whether a value would have this hash without some fields, which its classes may have gained. */
+  /**
+   * Whether a value would have this hash without some fields, which its classes may have gained.
+   */
   static boolean matchesWithoutAddedFields(@Nullable Object value, int recorded) {
     Set<ValueFields.Field> present = new LinkedHashSet<>();
     var _ = new ValueFingerprint(Set.of(), present).fingerprint(value);
@@ -251,7 +253,8 @@ final class ValueFingerprint {
     enter();
     long hash = ABSENT;
     for (ValueFields.Field field : fields.all()) {
-      long fieldHash = !omitted.isEmpty() && omitted.contains(field) ? ABSENT : hash(field.of(value));
+      long fieldHash =
+          !omitted.isEmpty() && omitted.contains(field) ? ABSENT : hash(field.of(value));
       if (fieldHash != ABSENT) {
         if (present != null) {
           present.add(field);

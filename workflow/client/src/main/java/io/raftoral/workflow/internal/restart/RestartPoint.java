@@ -125,7 +125,8 @@ public final class RestartPoint {
     RestartPoint point = suggest(client, id, run, description);
     point.logAssumptions(id);
     StringJoiner warning =
-        new StringJoiner(". Also, ", "workflow \"" + id + "\" has no clearly safe restart point: ", "")
+        new StringJoiner(
+                ". Also, ", "workflow \"" + id + "\" has no clearly safe restart point: ", "")
             .setEmptyValue("");
     if (!point.doubt.isEmpty()) {
       warning.add(point.doubt + point.childAdvice(client));

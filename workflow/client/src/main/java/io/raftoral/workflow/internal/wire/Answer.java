@@ -85,8 +85,7 @@ public sealed interface Answer {
       int kept = 2_000;
       return message.length() <= 2 * kept + 1
           ? message
-          : Texts.storable(
-              Texts.cut(message, kept) + message.substring(message.length() - kept));
+          : Texts.storable(Texts.cut(message, kept) + message.substring(message.length() - kept));
     }
 
     /** Creates a refusal without a detail. */

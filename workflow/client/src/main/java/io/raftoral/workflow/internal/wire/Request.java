@@ -875,7 +875,12 @@ public sealed interface Request {
    * @param memberId the latest ID with that name when the request was first made, or 0
    */
   record ChangeMember(
-      ChangeMember.Kind kind, String node, String address, boolean vote, long memberId, long nextRevision)
+      ChangeMember.Kind kind,
+      String node,
+      String address,
+      boolean vote,
+      long memberId,
+      long nextRevision)
       implements Command {
     /** Creates a request without a member ID. */
     public ChangeMember(ChangeMember.Kind kind, String node, String address, boolean vote) {

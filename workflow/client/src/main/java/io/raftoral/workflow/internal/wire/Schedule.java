@@ -467,8 +467,8 @@ public record Schedule(
   }
 
   /**
-   * Whether a pause has stopped a backlog, which it then counts as blocked. Otherwise the times that
-   * are triggered or backfilled during a pause still start.
+   * Whether a pause has stopped a backlog, which it then counts as blocked. Otherwise the times
+   * that are triggered or backfilled during a pause still start.
    */
   public boolean holdsBacklog() {
     return progress.paused() && progress.skips().blocked() > 0;

@@ -77,7 +77,8 @@ final class Thrown {
       Pattern.compile(
           "^io\\.raftoral\\.workflow\\.internal\\.(?=(engine\\.(operation|replica)|payload|wire)\\.)");
 
-  private static final Pattern MARKER = Pattern.compile("io\\.raftoral\\.workflow\\.\\w+(?<!Exception)");
+  private static final Pattern MARKER =
+      Pattern.compile("io\\.raftoral\\.workflow\\.\\w+(?<!Exception)");
 
   private int remainingChars = MAX_CHARS;
 

@@ -135,8 +135,11 @@ class ComputedFieldsTest {
 
     IncomingJson.check("it", Line.class, json);
     IncomingJson.check("it", Line.class, json("{'quantity':3,'price':15,'protectedTotal':1}"));
-    IncomingJson.check("it", Stamped.class, json("{'quantity':3,'createdMs':5,'day':'2020-01-01'}"));
-    assertThat(PAYLOADS.decode("it", Line.class, json)).usingRecursiveComparison().isEqualTo(honest);
+    IncomingJson.check(
+        "it", Stamped.class, json("{'quantity':3,'createdMs':5,'day':'2020-01-01'}"));
+    assertThat(PAYLOADS.decode("it", Line.class, json))
+        .usingRecursiveComparison()
+        .isEqualTo(honest);
   }
 
   @ParameterizedTest
@@ -144,9 +147,12 @@ class ComputedFieldsTest {
   void jsonThatContradictsAComputedFieldIsRefusedAtAnyDepth(String field, String value) {
     String line = "{'quantity':3,'" + field + "':" + value + "}";
     Map.<Type, String>of(
-            Line.class, line,
-            Cart.class, "{'lines':[{'quantity':1}," + line + "]}",
-            new Payloads.Parts(List.of(String.class, Line.class)), "['a'," + line + "]")
+            Line.class,
+            line,
+            Cart.class,
+            "{'lines':[{'quantity':1}," + line + "]}",
+            new Payloads.Parts(List.of(String.class, Line.class)),
+            "['a'," + line + "]")
         .forEach((type, text) ->
             assertThatThrownBy(() -> IncomingJson.check("it", type, json(text)))
                 .isInstanceOf(PayloadException.class)
@@ -158,7 +164,9 @@ class ComputedFieldsTest {
     for (Object value : List.of(new Ticket("a", 7), new Seat("a", 7))) {
       byte[] json = PAYLOADS.encode("it", value.getClass(), value);
       IncomingJson.check("it", value.getClass(), json);
-      assertThat(PAYLOADS.decode("it", value.getClass(), json)).usingRecursiveComparison().isEqualTo(value);
+      assertThat(PAYLOADS.decode("it", value.getClass(), json))
+          .usingRecursiveComparison()
+          .isEqualTo(value);
     }
   }
 

@@ -30,7 +30,14 @@ class EmptyStringsTest {
   @Test
   void anEmptyStringThatWouldBecomeNullIsRefused() {
     for (Class<?> type :
-        List.<Class<?>>of(Long.class, Boolean.class, BigDecimal.class, Instant.class, LocalDate.class, Duration.class, UUID.class)) {
+        List.<Class<?>>of(
+            Long.class,
+            Boolean.class,
+            BigDecimal.class,
+            Instant.class,
+            LocalDate.class,
+            Duration.class,
+            UUID.class)) {
       assertRefused(type, "''");
     }
     assertRefused(Long.class, "' '");
@@ -41,7 +48,8 @@ class EmptyStringsTest {
 
   @Test
   void nullAndEmptyTextAreAccepted() {
-    for (Class<?> type : List.<Class<?>>of(String.class, Object.class, Void.class, Locale.class, byte[].class)) {
+    for (Class<?> type :
+        List.<Class<?>>of(String.class, Object.class, Void.class, Locale.class, byte[].class)) {
       assertThatCode(() -> IncomingJson.check("it", type, json("''"))).doesNotThrowAnyException();
     }
     byte[] payment = json("{'cents':null,'note':'','other':''}");

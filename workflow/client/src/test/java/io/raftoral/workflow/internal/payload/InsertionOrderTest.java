@@ -82,7 +82,8 @@ class InsertionOrderTest {
         shuffled(random, names),
         shuffled(random, days),
         shuffled(random, names),
-        shuffled(random, names.stream().map(name -> new Item(name, shuffled(random, names))).toList()),
+        shuffled(
+            random, names.stream().map(name -> new Item(name, shuffled(random, names))).toList()),
         Optional.of(Collections.unmodifiableMap(shuffled(random, names, 5))),
         List.of(list));
   }
@@ -101,7 +102,8 @@ class InsertionOrderTest {
     for (int seed = 0; seed < 30; seed++) {
       Everything value = everything(seed);
       assertThat(copy(RUNS, Everything.class, value)).hasToString(value.toString());
-      assertThat(copy(Payloads.ofRequests(), Everything.class, value)).hasToString(value.toString());
+      assertThat(copy(Payloads.ofRequests(), Everything.class, value))
+          .hasToString(value.toString());
     }
   }
 
@@ -112,16 +114,20 @@ class InsertionOrderTest {
       assertThat(areSame(RUNS, Everything.class, value, everything(0, "x", "y"))).isTrue();
       assertThat(areSame(RUNS, Object.class, value, everything(0, "x", "y"))).isTrue();
       assertThat(areSame(RUNS, Everything.class, value, everything(0, "y", "x"))).isFalse();
-      assertThat(ValueFingerprint.of(value)).isEqualTo(ValueFingerprint.of(everything(0, "x", "y")));
+      assertThat(ValueFingerprint.of(value))
+          .isEqualTo(ValueFingerprint.of(everything(0, "x", "y")));
     }
-    assertThat(areSame(RUNS, Object.class, Set.of("a", "b"), new LinkedHashSet<>(List.of("b", "a")))).isTrue();
+    assertThat(
+            areSame(RUNS, Object.class, Set.of("a", "b"), new LinkedHashSet<>(List.of("b", "a"))))
+        .isTrue();
     assertThat(areSame(RUNS, Object.class, Set.of("a", "b"), List.of("a", "a"))).isFalse();
     assertThat(areSame(RUNS, Object.class, Set.of(List.of(1, 2)), Set.of(List.of(2, 1)))).isFalse();
   }
 
   @Test
   void collectionsWithoutAnOrderAreSorted() {
-    Map<String, Object> value = new HashMap<>(Map.of("q", new BigDecimal("1.5"), "b", Set.of(3, 1, 2)));
+    Map<String, Object> value =
+        new HashMap<>(Map.of("q", new BigDecimal("1.5"), "b", Set.of(3, 1, 2)));
     assertThat(Payloads.text(RUNS.encode("it", Object.class, value)))
         .isEqualTo("{\"b\":[1,2,3],\"q\":1.5e0}");
   }
@@ -129,10 +135,12 @@ class InsertionOrderTest {
   @Test
   void storedRunsOfOlderFormatsAndEditionsStillSort() {
     Object value = new LinkedHashSet<>(List.of("b", "a"));
-    assertThat(List.of(Payloads.of(10).withNumbersOf(3), Payloads.of(11, 10), RUNS.withNumbersOf(2)))
+    assertThat(
+            List.of(Payloads.of(10).withNumbersOf(3), Payloads.of(11, 10), RUNS.withNumbersOf(2)))
         .flatMap(each -> List.of(each, each.forSignals()))
         .allSatisfy(each ->
-            assertThat(Payloads.text(each.encode("it", Object.class, value))).isEqualTo("[\"a\",\"b\"]"));
+            assertThat(Payloads.text(each.encode("it", Object.class, value)))
+                .isEqualTo("[\"a\",\"b\"]"));
   }
 
   @Test
@@ -143,9 +151,12 @@ class InsertionOrderTest {
       bean.entries.put(name, 1);
       items.put(name, new Item(name, Set.of()));
     }
-    assertThat(((Bean) copy(RUNS, Bean.class, bean)).getPrices().keySet()).containsExactly("z", "a");
-    assertThat(copy(RUNS, Annotated.class, new Annotated(items))).hasToString(new Annotated(items).toString());
-    assertThat(Payloads.text(RUNS.encode("it", Annotated.class, new Annotated(items)))).contains("@class");
+    assertThat(((Bean) copy(RUNS, Bean.class, bean)).getPrices().keySet())
+        .containsExactly("z", "a");
+    assertThat(copy(RUNS, Annotated.class, new Annotated(items)))
+        .hasToString(new Annotated(items).toString());
+    assertThat(Payloads.text(RUNS.encode("it", Annotated.class, new Annotated(items))))
+        .contains("@class");
   }
 
   record Cart(Bean bean, Set<String> tags) {}
@@ -189,7 +200,10 @@ class InsertionOrderTest {
   void unknownPropertiesAreCarriedOverWithoutSortingTheInput() {
     String next = "{\"name\":\"n\",\"tags\":[\"z\",\"a\"]";
     byte[] previous = Payloads.bytes("{\"name\":\"p\",\"more\":{\"z\":1,\"a\":2}}");
-    assertThat(Payloads.text(UnknownProperties.carryOver(RUNS, Item.class, previous, Payloads.bytes(next + "}"))))
+    assertThat(
+            Payloads.text(
+                UnknownProperties.carryOver(
+                    RUNS, Item.class, previous, Payloads.bytes(next + "}"))))
         .isEqualTo(next + ",\"more\":{\"z\":1,\"a\":2}}");
   }
 
@@ -200,7 +214,8 @@ class InsertionOrderTest {
     for (String number : List.of("1.5", "19.90", "5")) {
       Amount amount = new Amount(Optional.of(new BigDecimal(number)));
       assertThat(copy(RUNS, Amount.class, amount)).isEqualTo(amount);
-      assertThat(Payloads.ofRequests().decode("it", JsonNode.class, Payloads.bytes(number))).hasToString(number);
+      assertThat(Payloads.ofRequests().decode("it", JsonNode.class, Payloads.bytes(number)))
+          .hasToString(number);
     }
   }
 }

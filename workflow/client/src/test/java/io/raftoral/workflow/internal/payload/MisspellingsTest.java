@@ -10,7 +10,25 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class MisspellingsTest {
   @ParameterizedTest
-  @CsvSource({"address,adress", "address,adres", "address,addresss", "address,adderss", "address,addreaa,false", "pageCount,PAGE_COUNT", "sku,suk", "city,cty", "customerId,costumerId,false", "amount,amaunt", "item,items", "createdAt,createdBy,false", "date,data,false", "line1,line2,false", "address,address2,false", "id,ids,false", "type,time,false"})
+  @CsvSource({
+    "address,adress",
+    "address,adres",
+    "address,addresss",
+    "address,adderss",
+    "address,addreaa,false",
+    "pageCount,PAGE_COUNT",
+    "sku,suk",
+    "city,cty",
+    "customerId,costumerId,false",
+    "amount,amaunt",
+    "item,items",
+    "createdAt,createdBy,false",
+    "date,data,false",
+    "line1,line2,false",
+    "address,address2,false",
+    "id,ids,false",
+    "type,time,false"
+  })
   void namesResembleEachOtherOnlyIfASlipExplainsTheDifference(ArgumentsAccessor row) {
     String one = String.valueOf(row.get(0));
     String other = String.valueOf(row.get(1));

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 class NumericTimesTest {
   record Delivery(
       List<Optional<Instant>> times,
-      @JsonFormat(without = JsonFormat.Feature.READ_DATE_TIMESTAMPS_AS_NANOSECONDS) Instant millis) {}
+      @JsonFormat(without = JsonFormat.Feature.READ_DATE_TIMESTAMPS_AS_NANOSECONDS)
+          Instant millis) {}
 
   private static void check(Type type, String json) {
     IncomingJson.check("it", type, Payloads.bytes(json));
@@ -37,7 +38,8 @@ class NumericTimesTest {
   @Test
   void secondsTextAndDeclaredFormatsAreAccepted() {
     String times = "[0,1799523000,1799523000.25,253402300799,null,\"+10000-06-01T00:00:00Z\"]";
-    assertThatCode(() -> check(Delivery.class, "{\"times\":" + times + ",\"millis\":1799523000000}"))
+    assertThatCode(
+            () -> check(Delivery.class, "{\"times\":" + times + ",\"millis\":1799523000000}"))
         .doesNotThrowAnyException();
   }
 }

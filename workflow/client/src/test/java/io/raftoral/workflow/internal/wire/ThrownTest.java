@@ -16,7 +16,8 @@ class ThrownTest {
 
   @Test
   void aFailureThatIsRecordedAgainKeepsItsSupertypesButNotItsMarkers() {
-    Result.Failure first = TaskProtocol.unrecordable(Thrown.describe(new FileNotFoundException("gone")));
+    Result.Failure first =
+        TaskProtocol.unrecordable(Thrown.describe(new FileNotFoundException("gone")));
     Result.Failure second = Thrown.describe(Thrown.recorded(first));
 
     assertThat(Thrown.recorded(second).isA(IOException.class)).isTrue();

@@ -14,8 +14,9 @@ import org.slf4j.Logger;
  * Transfers the leadership of a node that is drained or set aside, if another voter is fit to lead.
  *
  * <p>An owner first hands off its slots: if its log hangs, it cannot do that in a later term.
- * Without owners, a transfer interrupts all side effects, so the leader first lets its steps finish,
- * and stays if they do not. A node that an operator has drained stays only for at-most-once steps.
+ * Without owners, a transfer interrupts all side effects, so the leader first lets its steps
+ * finish, and stays if they do not. A node that an operator has drained stays only for at-most-once
+ * steps.
  */
 final class StepAside {
   private static final Logger LOG = QueuedLog.of(StepAside.class);

@@ -35,7 +35,8 @@ public record AnnotatedSchedule(
    */
   public static List<AnnotatedSchedule> of(Collection<WorkflowType<?, ?>> types) {
     Map<String, WorkflowType<?, ?>> newest = new TreeMap<>();
-    types.forEach(type -> newest.merge(type.name(), type, (a, b) -> a.version() > b.version() ? a : b));
+    types.forEach(
+        type -> newest.merge(type.name(), type, (a, b) -> a.version() > b.version() ? a : b));
     Map<String, AnnotatedSchedule> byId = new TreeMap<>();
     for (WorkflowType<?, ?> type : newest.values()) {
       WorkflowSchedule found =
@@ -79,7 +80,8 @@ public record AnnotatedSchedule(
     }
     if (declared.input().isEmpty()
         && type.code() instanceof DeclaredNames names
-        && Objects.requireNonNull(names.methods().get(DeclaredNames.ENTRY)).getParameterCount() > 0) {
+        && Objects.requireNonNull(names.methods().get(DeclaredNames.ENTRY)).getParameterCount()
+            > 0) {
       throw new ConfigurationException("the entry method has parameters, so set input");
     }
     String input = declared.input().isEmpty() ? "null" : declared.input();
@@ -91,6 +93,7 @@ public record AnnotatedSchedule(
   }
 
   public ScheduleDeclaration declaration(RaftoralClient client) {
-    return ((ProtocolSchedules) client.schedules()).declaration(id, timing, type, inputJson, options);
+    return ((ProtocolSchedules) client.schedules())
+        .declaration(id, timing, type, inputJson, options);
   }
 }

@@ -122,9 +122,13 @@ record MembershipRequests(
               changes.add(change.node(), change.memberId(), change.address(), change.vote());
           case PROMOTE -> changes.promote(change.node());
           case REMOVE -> changes.remove(change.node(), change.memberId());
-          case DRAIN -> changes.setDrained(change.node(), change.memberId(), change.nextRevision(), true);
-          case UNDRAIN -> changes.setDrained(change.node(), change.memberId(), change.nextRevision(), false);
-          case MOVE -> changes.move(change.node(), change.memberId(), change.nextRevision(), change.address());
+          case DRAIN ->
+              changes.setDrained(change.node(), change.memberId(), change.nextRevision(), true);
+          case UNDRAIN ->
+              changes.setDrained(change.node(), change.memberId(), change.nextRevision(), false);
+          case MOVE ->
+              changes.move(
+                  change.node(), change.memberId(), change.nextRevision(), change.address());
         };
     CompletableFuture<Answer> answer = new CompletableFuture<>();
     Futures.whenDone(

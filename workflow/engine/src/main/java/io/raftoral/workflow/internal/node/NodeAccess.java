@@ -160,7 +160,8 @@ final class NodeAccess {
               r.fail(),
               r.run(),
               requester(name, r.by()),
-              r.position(), r.confirmed());
+              r.position(),
+              r.confirmed());
       case Request.Cancel(var id, var key, var reason, var terminate, var run, var by) ->
           new Request.Cancel(id, key, reason, terminate, run, requester(name, by));
       case Request.Restart(

@@ -93,6 +93,7 @@ final class RunningNode implements RaftoralNode, MetricsSource {
    * Whether this node has lost its data and does not vote yet, as the driver loop last reported.
    */
   private volatile boolean rejoining;
+
   private volatile boolean hasCaughtUp;
 
   /** The latest measurements, which remain available after the node has stopped. */

@@ -428,7 +428,8 @@ class RefusedClassesTest {
   @Test
   void rejectsAPrivateMethodThatWouldReplaceAnInheritedValidator() {
     assertThatThrownBy(() -> Registration.of(Savings.class, true, LintPolicy.NONE))
-        .hasMessageContaining("Savings.check would replace the validator of @Update Account.withdraw");
+        .hasMessageContaining(
+            "Savings.check would replace the validator of @Update Account.withdraw");
   }
 
   @DistributedWorkflow

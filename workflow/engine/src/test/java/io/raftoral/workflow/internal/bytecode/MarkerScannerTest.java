@@ -176,6 +176,7 @@ class MarkerScannerTest {
 
   @Test
   void findsMarkersInASuperclassThatIsAWorkflowItself() {
-    assertThat(MarkerScanner.markers(WorkflowType.of(Derived.class).code())).containsOnlyKeys("inherited");
+    assertThat(MarkerScanner.markers(WorkflowType.of(Derived.class).code()))
+        .containsOnlyKeys("inherited");
   }
 }

@@ -266,7 +266,8 @@ class CompleteStepTest {
     cluster.run(type(this::order));
     String seen = latestAttempt();
     cluster.racing.propose(
-        new Request.DecideStep("w", "d", "charge", false, 0, "", Request.DecideStep.OPEN_RUN, false));
+        new Request.DecideStep(
+            "w", "d", "charge", false, 0, "", Request.DecideStep.OPEN_RUN, false));
     cluster.racing.commitOnce();
     cluster.racing.runAhead(0);
 

@@ -282,7 +282,8 @@ class FormatTest {
             "n1",
             types,
             type -> 1,
-            () -> new DeploymentState.Snapshot(List.of(), null, SchemaState.Schemas.NONE, List.of()));
+            () ->
+                new DeploymentState.Snapshot(List.of(), null, SchemaState.Schemas.NONE, List.of()));
     ClusterCapabilities capabilities = new ClusterCapabilities(types, Set.of(), deployments);
     capabilities.replaceAnnouncements(cluster.engine(1).views().nodes());
     capabilities.setMembers(cluster.engine(1).configuration());

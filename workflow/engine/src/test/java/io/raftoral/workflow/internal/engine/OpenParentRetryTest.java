@@ -221,7 +221,8 @@ class OpenParentRetryTest {
     run(this::batch);
     long failed = cluster.client.describe("c0").summary().run();
     var response =
-        cluster.racing.propose(new Request.DecideStep("c0", "retry", "", false, failed, "", 0, false));
+        cluster.racing.propose(
+            new Request.DecideStep("c0", "retry", "", false, failed, "", 0, false));
     cluster.racing.nodes.settle();
     assertThat(response.exceptionNow()).hasMessageContaining(STILL_OPEN);
   }

@@ -24,7 +24,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A stored format 10 run's decoded sets and maps keep the enum order that was deployed when it started. */
+/**
+ * A stored format 10 run's decoded sets and maps keep the enum order that was deployed when it
+ * started.
+ */
 class ReorderedEnumsTest {
   private static final List<String> SOURCES =
       List.of(
@@ -166,7 +169,8 @@ class ReorderedEnumsTest {
 
   @Test
   void aNewRunReadsTheOrderOfTheJsonInEveryBuild() throws Exception {
-    DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, EnumLoops.build("ABCDE", shipped));
+    DeployedCluster cluster =
+        new DeployedCluster(OwnersMode.LEADER, EnumLoops.build("ABCDE", shipped));
     cluster.start("input", INPUT);
     cluster.start("map", INPUT);
     cluster.deploy(EnumLoops.build("EDCBA", shipped));

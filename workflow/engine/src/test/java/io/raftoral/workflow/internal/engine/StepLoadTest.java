@@ -493,7 +493,8 @@ class StepLoadTest extends QueueScenarios {
         Arguments.of(new IOException("Connection reset by peer"), true),
         Arguments.of(new IllegalStateException(new ClosedChannelException()), true),
         Arguments.of(new IllegalStateException("DEADLINE_EXCEEDED: after 1s"), true),
-        Arguments.of(new ConnectException("refused").initCause(new ClosedChannelException()), false),
+        Arguments.of(
+            new ConnectException("refused").initCause(new ClosedChannelException()), false),
         Arguments.of(new HttpConnectTimeoutException("connect timed out"), false),
         Arguments.of(new IOException("503"), false));
   }

@@ -65,7 +65,8 @@ class TimeoutFactTest {
 
     assertThat(facts.hasTimedOut()).isTrue();
     assertThat(facts.getTimedOut()).isEqualTo(timedOut);
-    assertThat(cluster.client.restartPlan("w", 0).warning().contains("although it may have succeeded"))
+    assertThat(
+            cluster.client.restartPlan("w", 0).warning().contains("although it may have succeeded"))
         .isEqualTo(timedOut);
   }
 

@@ -76,7 +76,8 @@ class WaitingStepTest {
     cluster.run(type);
     cluster.down.clear();
     cluster.racing.propose(
-        new Request.DecideStep("w", "r", "charge", false, 0, "", Request.DecideStep.OPEN_RUN, false));
+        new Request.DecideStep(
+            "w", "r", "charge", false, 0, "", Request.DecideStep.OPEN_RUN, false));
     cluster.racing.commitOnce();
     cluster.racing.nodes.crash(1);
     cluster.racing.nodes.crash(2);

@@ -205,7 +205,8 @@ class ReplayerTest {
             Raftoral.node("n1")
                 .peers("n1=127.0.0.1:1")
                 .dataDir(directory.resolve("new"))
-                .restoreId("test").restore(export))
+                .restoreId("test")
+                .restore(export))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("not a cluster backup");
   }

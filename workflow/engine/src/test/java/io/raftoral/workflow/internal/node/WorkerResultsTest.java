@@ -44,18 +44,27 @@ class WorkerResultsTest {
   }
 
   private RaftoralNode node(Path directory, Class<?> result, int edition) {
-    TaskType<Long, ?> charge = TaskType.of("charge", Long.class, result).withTimeout(Duration.ofDays(1));
+    TaskType<Long, ?> charge =
+        TaskType.of("charge", Long.class, result).withTimeout(Duration.ofDays(1));
     return Raftoral.node("n1")
         .listen(address)
         .peers("n1=" + address)
         .dataDir(directory)
-        .register(WorkflowType.of("payment", 1, String.class, String.class, (context, _) -> String.valueOf(context.task(charge, ID).call())).withOldRules(OldRules.ofEdition(edition)))
+        .register(
+            WorkflowType.of(
+                    "payment",
+                    1,
+                    String.class,
+                    String.class,
+                    (context, _) -> String.valueOf(context.task(charge, ID).call()))
+                .withOldRules(OldRules.ofEdition(edition)))
         .start();
   }
 
   private static void assertBlocks(RaftoralClient client, String id, String result, String reason) {
     var _ = client.start("payment", id, "\"\"");
-    Tasks.Execution task = client.tasks().take("raw", List.of("charge"), 1, MAX_WAIT, MAX_WAIT, () -> true).getFirst();
+    Tasks.Execution task =
+        client.tasks().take("raw", List.of("charge"), 1, MAX_WAIT, MAX_WAIT, () -> true).getFirst();
 
     Tasks.Receipt receipt = client.tasks().complete(task.id(), result.replace('\'', '"'));
 
@@ -66,7 +75,9 @@ class WorkerResultsTest {
   }
 
   private static String resultOf(RaftoralClient client, String id) {
-    return await().atMost(MAX_WAIT).until(() -> String.valueOf(client.describe(id).result()), text -> !text.equals("null"));
+    return await()
+        .atMost(MAX_WAIT)
+        .until(() -> String.valueOf(client.describe(id).result()), text -> !text.equals("null"));
   }
 
   @Test
@@ -96,7 +107,8 @@ class WorkerResultsTest {
     try (RaftoralNode node = node(directory, Receipt.class)) {
       RaftoralClient client = node.client();
       assertBlocks(client, "empty", "{}", "zeros and nulls");
-      assertBlocks(client, "rounded", "{'id':9007199254740992,'status':'PAID'}", "rounded to a double");
+      assertBlocks(
+          client, "rounded", "{'id':9007199254740992,'status':'PAID'}", "rounded to a double");
 
       assertThat(client.describe("empty").problem()).contains("from position 1 to continue");
       client.restart("empty", 1);

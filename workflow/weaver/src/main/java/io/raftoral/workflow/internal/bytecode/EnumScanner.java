@@ -46,7 +46,8 @@ public final class EnumScanner {
   private static Map<String, List<String>> scan(Class<?> type) {
     Set<String> candidates = new TreeSet<>();
     MarkerScanner.visitReplayedCode(type, instructions -> addCandidates(instructions, candidates));
-    candidates.removeIf(name -> name.startsWith("java/") || name.startsWith("io/raftoral/workflow/"));
+    candidates.removeIf(
+        name -> name.startsWith("java/") || name.startsWith("io/raftoral/workflow/"));
     Map<String, List<String>> orders = new TreeMap<>();
     for (String name : candidates) {
       try {

@@ -60,6 +60,7 @@ public final class MarkerScanner {
   private static final String WORKFLOW_CODE = "Lio/raftoral/workflow/WorkflowCode;";
   private static final String WORKFLOW_ANNOTATION =
       "Lio/raftoral/workflow/annotation/DistributedWorkflow;";
+
   /** Matches the classes that receive no messages. Functions may be the application's. */
   private static final Pattern PASSIVE_LIBRARIES =
       Pattern.compile(
@@ -322,7 +323,8 @@ public final class MarkerScanner {
     for (MethodModel method : model.methods()) {
       if (method.methodName().equalsString(name) && method.methodType().equalsString(descriptor)) {
         if (!skipsSideEffects || !isSideEffect(method)) {
-          hasUnknownCallee |= method.code().isEmpty() && !PASSIVE_LIBRARIES.matcher(owner).matches();
+          hasUnknownCallee |=
+              method.code().isEmpty() && !PASSIVE_LIBRARIES.matcher(owner).matches();
           pending.add(method);
         }
         return;
@@ -354,7 +356,8 @@ public final class MarkerScanner {
     if (!classes.containsKey(name)
         && (name.startsWith(applicationPrefix) || lineage.contains(name))
         && classes.size() < MAX_CLASSES) {
-      classes.put(name, parse(name).filter(model -> lineage.contains(name) || !isWorkflowClass(model)));
+      classes.put(
+          name, parse(name).filter(model -> lineage.contains(name) || !isWorkflowClass(model)));
     }
     return classes.getOrDefault(name, Optional.empty());
   }

@@ -109,9 +109,12 @@ public final class PayloadScanner {
       return;
     }
     if (instructions.stream()
-        .anyMatch(each -> each instanceof InvokeInstruction call && RECEIVERS.contains(call.name().stringValue()))) {
+        .anyMatch(each ->
+            each instanceof InvokeInstruction call
+                && RECEIVERS.contains(call.name().stringValue()))) {
       for (Instruction each : instructions) {
-        if (each instanceof ConstantInstruction constant && constant.constantValue() instanceof String text) {
+        if (each instanceof ConstantInstruction constant
+            && constant.constantValue() instanceof String text) {
           possibleNames.add(text);
         }
       }

@@ -451,7 +451,8 @@ final class EffectSite {
 
     @Override
     public boolean allowsNull() {
-      return Stream.of(declaration.getAnnotations(), declaration.getAnnotatedReturnType().getAnnotations())
+      return Stream.of(
+              declaration.getAnnotations(), declaration.getAnnotatedReturnType().getAnnotations())
           .flatMap(Stream::of)
           .anyMatch(each -> each.annotationType().getSimpleName().equals("Nullable"));
     }

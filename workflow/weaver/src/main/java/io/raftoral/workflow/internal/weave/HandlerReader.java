@@ -152,10 +152,12 @@ final class HandlerReader {
       // The method that the handler's own class sees under that name.
       MethodModel meant =
           candidates.stream()
-              .filter(each -> lineage.indexOf(each.parent().orElseThrow()) >= lineage.indexOf(owner))
+              .filter(
+                  each -> lineage.indexOf(each.parent().orElseThrow()) >= lineage.indexOf(owner))
               .findFirst()
               .orElse(chosen);
-      if (!meant.equals(chosen) && (meant.flags().has(AccessFlag.PRIVATE) || chosen.flags().has(AccessFlag.PRIVATE))) {
+      if (!meant.equals(chosen)
+          && (meant.flags().has(AccessFlag.PRIVATE) || chosen.flags().has(AccessFlag.PRIVATE))) {
         problems.add(
             chosenOwner,
             validator,

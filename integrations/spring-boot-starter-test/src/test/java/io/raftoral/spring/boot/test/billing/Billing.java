@@ -131,7 +131,11 @@ public class Billing {
   ApplicationRunner closeNightly(Schedules schedules) {
     return _ ->
         schedules.put(
-            "close", ScheduleTiming.cron("0 2 * * *", ZoneOffset.UTC), Entry::run, "close", ScheduleOptions.DEFAULT);
+            "close",
+            ScheduleTiming.cron("0 2 * * *", ZoneOffset.UTC),
+            Entry::run,
+            "close",
+            ScheduleOptions.DEFAULT);
   }
 
   @Bean

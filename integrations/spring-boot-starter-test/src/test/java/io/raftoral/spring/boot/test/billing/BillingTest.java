@@ -31,7 +31,9 @@ class BillingTest {
   }
 
   private List<Integer> invoices() {
-    return jdbc.sql("SELECT cents FROM invoices ORDER BY cents").query((row, _) -> row.getInt(1)).list();
+    return jdbc.sql("SELECT cents FROM invoices ORDER BY cents")
+        .query((row, _) -> row.getInt(1))
+        .list();
   }
 
   private int entries(String kind) {

@@ -51,7 +51,10 @@ public final class SchemaRegistry {
     for (WorkflowType<?, ?> type : types.registered()) {
       TypeVersion key = new TypeVersion(type.name(), type.version());
       TypeSchema schema = TypeSchema.of(type);
-      local.put(key, new Local(schema, PayloadScanner.uses(type.code()), type.code() instanceof DeclaredNames));
+      local.put(
+          key,
+          new Local(
+              schema, PayloadScanner.uses(type.code()), type.code() instanceof DeclaredNames));
       if (schema.parameters().containsValue(List.<String>of())) {
         LOG.warn(
             "Workflow type {} was compiled without parameter names, so swapped parameters are not detected; compile with -parameters",
@@ -85,8 +88,9 @@ public final class SchemaRegistry {
   }
 
   /**
-   * Describes why no build of a workflow type would receive a signal; null if one may. If the type's
-   * code may receive names that the scan has not found, only a misspelling is certain enough.
+   * Describes why no build of a workflow type would receive a signal; null if one may. If the
+   * type's code may receive names that the scan has not found, only a misspelling is certain
+   * enough.
    */
   public @Nullable String checkSignalName(String type, int version, String name) {
     Local known = local.get(new TypeVersion(type, version));

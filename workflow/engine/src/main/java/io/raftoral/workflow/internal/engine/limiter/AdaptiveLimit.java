@@ -1,9 +1,9 @@
 package io.raftoral.workflow.internal.engine.limiter;
 
 /**
- * How many attempts of one step may execute at once (decision 0135). Timeouts lower the limit. While
- * attempts wait, it rises unless that would only lengthen a queue at the called service. Reads no
- * clock, and is not thread-safe.
+ * How many attempts of one step may execute at once (decision 0135). Timeouts lower the limit.
+ * While attempts wait, it rises unless that would only lengthen a queue at the called service.
+ * Reads no clock, and is not thread-safe.
  */
 final class AdaptiveLimit {
   static final int INITIAL = 256;

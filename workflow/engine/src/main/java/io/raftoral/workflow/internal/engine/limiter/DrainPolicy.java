@@ -5,8 +5,8 @@ import io.raftoral.workflow.internal.engine.owners.EffectStats;
 /**
  * Decides which local steps still start while a leader waits for a moment without any, so that it
  * can transfer leadership (decision 0135). A measured step starts only if it is much shorter than
- * one that is running anyway. The running steps therefore get ever shorter, and a long one stops few
- * others. Any other step starts only if its timeout ends it in time. Not thread-safe.
+ * one that is running anyway. The running steps therefore get ever shorter, and a long one stops
+ * few others. Any other step starts only if its timeout ends it in time. Not thread-safe.
  */
 public final class DrainPolicy {
   private static final int SAFETY_FACTOR = 4;

@@ -303,7 +303,8 @@ final class AttemptOutcomes<T extends @Nullable Object> {
       Result.Failure failure = context.logFailure(options.name(), attempt.description(), thrown);
       // Another attempt would repeat the part of the work that may have taken effect, or pay
       // for the same answer.
-      return thrown instanceof OutcomeUnknownException || rules.factsOf(failure).isFinalModelAnswer()
+      return thrown instanceof OutcomeUnknownException
+              || rules.factsOf(failure).isFinalModelAnswer()
           ? RetryRules.markNonRetryable(failure, "")
           : failure;
     }
@@ -411,7 +412,8 @@ final class AttemptOutcomes<T extends @Nullable Object> {
   private FailureHandling handle(Result.Failure failure, Doubt.@Nullable Builder doubt) {
     FailureHandling handling = applyPolicy(failure, doubt != null);
     boolean isExpired = failure.type().equals(RetryRules.KEY_EXPIRED);
-    if (doubt == null || !isExpired && (!options.needsAnswer() || RetryRules.wasNeverRun(failure))) {
+    if (doubt == null
+        || !isExpired && (!options.needsAnswer() || RetryRules.wasNeverRun(failure))) {
       return handling;
     }
     doubt.setOverridesPolicy(true);

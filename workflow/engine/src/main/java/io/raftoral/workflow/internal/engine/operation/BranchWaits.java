@@ -289,7 +289,8 @@ public final class BranchWaits {
         }
       }
       BranchTurn turn = branch.turn();
-      if (turn != null && (purpose == Operation.Purpose.TIMER || purpose == Operation.Purpose.CHILD)) {
+      if (turn != null
+          && (purpose == Operation.Purpose.TIMER || purpose == Operation.Purpose.CHILD)) {
         context.lastTurn().onEvent(branch, Math.min(turn.dueMs(), event.deadlineMs()));
       } else if (outcome instanceof Outcome.TimerFired
           && purpose != Operation.Purpose.RETRY
@@ -499,9 +500,9 @@ public final class BranchWaits {
     }
 
     /**
-     * Returns a signal that may have to be handled before a child's end, or null. A child's end is read
-     * from the store, which may hold signals of the same batch that the run has not been notified
-     * of yet.
+     * Returns a signal that may have to be handled before a child's end, or null. A child's end is
+     * read from the store, which may hold signals of the same batch that the run has not been
+     * notified of yet.
      */
     private @Nullable InboxEntry storedSignalBefore(Outcome eventOutcome) {
       return eventOutcome instanceof Outcome.ChildEnded && !signals.isEmpty()

@@ -183,7 +183,12 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
             : branch.turn() == null ? null : branch.scope().captureInheritedVariables();
     codec =
         new ResultCodec<>(
-            context, "effect", options.name(), options.type(), options.task() != null, () -> options.body() instanceof ExceptionRebuilder woven && woven.allowsNull());
+            context,
+            "effect",
+            options.name(),
+            options.type(),
+            options.task() != null,
+            () -> options.body() instanceof ExceptionRebuilder woven && woven.allowsNull());
   }
 
   @Override

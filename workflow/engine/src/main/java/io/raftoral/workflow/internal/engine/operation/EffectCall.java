@@ -296,8 +296,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
             : null;
     boolean resolvesDoubt = hasDefaults && context.has(RecordedRule.SAGAS_RESOLVE_DOUBT);
     boolean mayFinish = hasDefaults && !readOnly && cancellationWaitMs == 0;
-    boolean finishes =
-        finishOnCancel != null ? finishOnCancel : mayFinish && timeoutMs != NO_LIMIT;
+    boolean finishes = finishOnCancel != null ? finishOnCancel : mayFinish && timeoutMs != NO_LIMIT;
     long stopWaitMs = cancellationWaitMs;
     if (resolvesDoubt
         && mayFinish

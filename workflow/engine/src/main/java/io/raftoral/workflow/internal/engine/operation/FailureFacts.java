@@ -51,7 +51,8 @@ record FailureFacts(Result.Failure failure, RetryPolicy policy) {
           "\\S*(NoHttpResponse|ConnectionClosed|PrematureClose|ClosedChannel|ConnectionReset"
               + "|BrokenPipe|RemoteDisconnected)\\w*: |\\S+: (Connection reset|Broken pipe)");
 
-  private static final String FINAL_MODEL_ANSWER = "io.raftoral.agents.UnusableAnswerException$Final";
+  private static final String FINAL_MODEL_ANSWER =
+      "io.raftoral.agents.UnusableAnswerException$Final";
 
   private static final List<String> FUTURE_WRAPPERS =
       List.of(CompletionException.class.getName(), ExecutionException.class.getName());
@@ -127,8 +128,7 @@ record FailureFacts(Result.Failure failure, RetryPolicy policy) {
 
   /** Whether the called service may still be working on a request that its client has given up. */
   boolean mayStillRun() {
-    return isLostReply()
-        || !isDefinite() && (hasTimedOut() || hasCauseLike(BROKEN_CONNECTION));
+    return isLostReply() || !isDefinite() && (hasTimedOut() || hasCauseLike(BROKEN_CONNECTION));
   }
 
   /** Whether the engine or the client has stopped waiting, for a connection or for a response. */
@@ -137,7 +137,8 @@ record FailureFacts(Result.Failure failure, RetryPolicy policy) {
   }
 
   private boolean hasCauseLike(Pattern start) {
-    return causes().anyMatch(each -> start.matcher(each.type() + ": " + each.message()).lookingAt());
+    return causes()
+        .anyMatch(each -> start.matcher(each.type() + ": " + each.message()).lookingAt());
   }
 
   /** Whether the code lists the failure, or it shows that no request was sent. */

@@ -154,7 +154,12 @@ final class MessageSender {
   /** Refuses a signal that the target is known to ignore or misread. */
   private MessageSent validate(MessageSent message, RunInfo target) {
     String unknown =
-        context.services().capabilities().deployments().schemas().checkSignalName(target.type(), target.version(), message.signal());
+        context
+            .services()
+            .capabilities()
+            .deployments()
+            .schemas()
+            .checkSignalName(target.type(), target.version(), message.signal());
     if (unknown != null) {
       return message.refused(Code.BAD_REQUEST, unknown);
     }

@@ -459,7 +459,8 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
       decoded = context.decoder().decode(what, type.resultType(), value.json());
       TaskResults.check(context, type, input, value.json());
       boolean canonical =
-          context.encodeResult("what effect " + type.name() + " returned", type.resultType(), decoded)
+          context.encodeResult(
+                      "what effect " + type.name() + " returned", type.resultType(), decoded)
                   instanceof Result.Value again
               && Arrays.equals(again.json(), value.json());
       canonicalResult = canonical ? value : null;
@@ -472,7 +473,9 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
               ? what + " does not fit " + type.resultType().getTypeName()
               : Texts.cut(String.valueOf(unfit.getMessage()), Result.Failure.MAX_MESSAGE);
       mismatch = new Mismatch(value, reason);
-      offer.rejectResult(new Tasks.Receipt(Tasks.Verdict.MALFORMED, reason + ". The result is recorded, and blocks its run"));
+      offer.rejectResult(
+          new Tasks.Receipt(
+              Tasks.Verdict.MALFORMED, reason + ". The result is recorded, and blocks its run"));
     }
     resultJson = value.json();
     return mismatch == null ? decoded : null;

@@ -38,7 +38,13 @@ final class ResultCodec<T extends @Nullable Object> {
     this(context, kind, name, type, false, () -> false);
   }
 
-  ResultCodec(RunEnvironment context, String kind, String name, Type type, boolean fromWorker, BooleanSupplier allowsNull) {
+  ResultCodec(
+      RunEnvironment context,
+      String kind,
+      String name,
+      Type type,
+      boolean fromWorker,
+      BooleanSupplier allowsNull) {
     this.allowsNull = allowsNull;
     this.fromWorker = fromWorker;
     this.context = context;
@@ -102,11 +108,14 @@ final class ResultCodec<T extends @Nullable Object> {
               + (missing.isEmpty() ? "" : "; missing properties: " + missing));
     }
     String conversion =
-        IncomingJson.findConversion(json, canonical, !context.services().config().envelopes().areSecret());
+        IncomingJson.findConversion(
+            json, canonical, !context.services().config().envelopes().areSecret());
     // Clients write some enums differently.
     if (conversion != null
-        && IncomingJson.findConversion(json, Payloads.ofRequests().encode(what, type, value), false) != null) {
-      throw new PayloadException(what + " is not what " + type.getTypeName() + " would write: " + conversion);
+        && IncomingJson.findConversion(json, Payloads.ofRequests().encode(what, type, value), false)
+            != null) {
+      throw new PayloadException(
+          what + " is not what " + type.getTypeName() + " would write: " + conversion);
     }
     IncomingJson.check(what, type, json);
     Result.Value result = new Result.Value(canonical);

@@ -51,7 +51,6 @@ public final class RunCode implements RunProgram {
   /** Null if the type is not registered on this node. */
   private final @Nullable WorkflowType<?, ?> type;
 
-
   /**
    * A large input, kept until the run's first {@link Incarnation} on this node takes it. Later
    * incarnations read it from the store.

@@ -173,7 +173,8 @@ public final class SignalDispatcher {
         if (!scope.cancellation().hasObservedCancel()) {
           context.ledger().onHandlerReturned(context.work());
         }
-        // Also if the handler has caught its cancellation, because it may have changed fields since.
+        // Also if the handler has caught its cancellation, because it may have changed fields
+        // since.
         context.incarnation.handlerGate().onHandlerFinished(entry.name());
 
         returned = new TypedValue(context.payloads(), handler.result(), handlerResult);
@@ -432,8 +433,8 @@ public final class SignalDispatcher {
     return lastFinishedMs.values().stream().anyMatch(timeMs -> timeMs > deadlineMs)
         && context.firstUnclaimed(isBacklog) != null
         && context.firstUnclaimed(message ->
-                (scope.isHandled(message.name()) || message.name().equals(awaitedSignal))
-                    && !isBacklog.test(message))
+            (scope.isHandled(message.name()) || message.name().equals(awaitedSignal))
+                && !isBacklog.test(message))
             == null;
   }
 

@@ -5,9 +5,9 @@ import io.raftoral.workflow.internal.engine.state.model.Command;
 import io.raftoral.workflow.internal.wire.Format;
 
 /**
- * Tells later owners that a step's first attempt is still waiting, so that its total timeout has not
- * started (decision 0135). The mark takes the place of the branch's progress report, and is removed
- * before the attempt begins. Confined to the branch's thread.
+ * Tells later owners that a step's first attempt is still waiting, so that its total timeout has
+ * not started (decision 0135). The mark takes the place of the branch's progress report, and is
+ * removed before the attempt begins. Confined to the branch's thread.
  */
 final class UnsentMark {
   /** The negative of no attempt's position, because the start of the total timeout precedes it. */

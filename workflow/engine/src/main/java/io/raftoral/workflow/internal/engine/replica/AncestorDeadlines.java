@@ -51,8 +51,7 @@ final class AncestorDeadlines {
     earliestDeadlineMs =
         ancestors.stream().mapToLong(run -> deadlineMs(run)).min().orElse(RunHead.NEVER);
     boolean overdue =
-        ancestors.stream()
-            .anyMatch(run -> nowMs >= deadlineMs(run) && isAboutToTimeOut(run));
+        ancestors.stream().anyMatch(run -> nowMs >= deadlineMs(run) && isAboutToTimeOut(run));
     if (!overdue) {
       waitingSinceMs = UNKNOWN;
       // The store can be ahead of this replica's notifications.

@@ -28,8 +28,7 @@ public enum Cause {
   /** A cancellation interrupted an attempt, as the code allows. */
   INTERRUPTED(
       Text.doubt(
-          "was interrupted by a cancellation",
-          "Set finishOnCancel, and call it with saga.step")),
+          "was interrupted by a cancellation", "Set finishOnCancel, and call it with saga.step")),
 
   OPEN_CHILD(
       "was still open when its saga compensated or its race ended, so its steps may take effect afterwards;"

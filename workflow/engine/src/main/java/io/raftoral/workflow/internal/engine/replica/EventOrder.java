@@ -333,8 +333,8 @@ final class EventOrder {
 
   /**
    * Returns the branch whose event must be recorded first, or null if there is none. That is the
-   * waiter's own branch if it has to poll again. A waiter that follows a message is postponed
-   * until {@link #wakeNext}. Reads the store.
+   * waiter's own branch if it has to poll again. A waiter that follows a message is postponed until
+   * {@link #wakeNext}. Reads the store.
    *
    * @param exclusive the handler that currently keeps other branches from running, or null. Its own
    *     branches must not wait for the events of those branches

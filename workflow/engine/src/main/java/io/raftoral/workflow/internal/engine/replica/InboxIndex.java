@@ -61,8 +61,13 @@ public final class InboxIndex {
   @GuardedByRun private int chargedSize;
 
   InboxIndex(
-      RunInfo info, RunLock lock, StateReader reader, long firstSignal, LongConsumer chargeBytes,
-      BooleanSupplier holdsUpdates, ToLongFunction<InboxEntry> arrivalTime) {
+      RunInfo info,
+      RunLock lock,
+      StateReader reader,
+      long firstSignal,
+      LongConsumer chargeBytes,
+      BooleanSupplier holdsUpdates,
+      ToLongFunction<InboxEntry> arrivalTime) {
     this.holdsUpdates = holdsUpdates;
     this.arrivalTime = arrivalTime;
     this.info = info;
@@ -244,7 +249,10 @@ public final class InboxIndex {
     Header indexed =
         queue == null
             ? null
-            : queue.stream().filter(each -> each.sequence == header.sequence).findFirst().orElse(null);
+            : queue.stream()
+                .filter(each -> each.sequence == header.sequence)
+                .findFirst()
+                .orElse(null);
     if (queue == null || indexed == null || !queue.remove(indexed)) {
       return false;
     }

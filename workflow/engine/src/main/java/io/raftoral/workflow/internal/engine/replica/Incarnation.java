@@ -381,8 +381,13 @@ public final class Incarnation {
       if (inbox == null) {
         inbox =
             new InboxIndex(
-                host.info(), host::hold, services.reader(), host.firstSignal(), this::chargeBytes,
-                updateHold::isActive, this::arrivalMs);
+                host.info(),
+                host::hold,
+                services.reader(),
+                host.firstSignal(),
+                this::chargeBytes,
+                updateHold::isActive,
+                this::arrivalMs);
       }
       return inbox;
     }

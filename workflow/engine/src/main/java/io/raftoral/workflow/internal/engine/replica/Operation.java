@@ -80,7 +80,9 @@ public sealed interface Operation {
       case Send s ->
           recorded instanceof Outcome.MessageSent r
               && s.hasTargetOf(r)
-              && (r.isCancel() || isSameResult(s.value, new Result.Value(s.message.value()), new Result.Value(r.value())));
+              && (r.isCancel()
+                  || isSameResult(
+                      s.value, new Result.Value(s.message.value()), new Result.Value(r.value())));
       case MarkVersion v ->
           recorded instanceof Outcome.VersionMarked r
               && r.changeId().equals(v.changeId)
@@ -191,7 +193,9 @@ public sealed interface Operation {
    * example in an address.
    */
   private static boolean isSameResult(@Nullable TypedValue value, Result computed, Result stored) {
-    if (value != null && computed instanceof Result.Value json && stored instanceof Result.Value other) {
+    if (value != null
+        && computed instanceof Result.Value json
+        && stored instanceof Result.Value other) {
       return value.isSameAs(json.json(), other.json());
     }
     return computed instanceof Result.Failure m && stored instanceof Result.Failure t

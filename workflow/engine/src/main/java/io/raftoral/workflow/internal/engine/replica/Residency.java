@@ -430,8 +430,8 @@ public final class Residency implements RunMemory.Resident {
   }
 
   /**
-   * Whether the run is evicted, and waits for a worker or a step permit. It must not be put to sleep
-   * then: nothing would wake it.
+   * Whether the run is evicted, and waits for a worker or a step permit. It must not be put to
+   * sleep then: nothing would wake it.
    */
   boolean hasEvictedSteps() {
     return !evictedTasks.isEmpty() || !keptPermits.isEmpty();

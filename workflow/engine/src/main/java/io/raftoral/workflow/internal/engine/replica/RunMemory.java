@@ -19,8 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Every awake run has a small <em>descriptor</em>, its {@link RunHost}, which tracks what is
  * applied to the run. Descriptors cannot be evicted. The rest of the budget is the
  * <em>capacity</em> for loaded runs, which is never less than a quarter of the budget, nor than
- * {@linkplain #setThrottledCalls hanging calls} need. As memory
- * fills up:
+ * {@linkplain #setThrottledCalls hanging calls} need. As memory fills up:
  *
  * <ol>
  *   <li>Above 1/2 of the capacity, idle runs that stayed loaded to avoid a costly replay sleep.
@@ -588,17 +587,17 @@ public final class RunMemory {
   }
 
   /**
-   * Returns how many calls may be in flight. Their runs cannot be evicted, so they leave some of the
-   * memory that a type can use to its other steps. Takes no lock.
+   * Returns how many calls may be in flight. Their runs cannot be evicted, so they leave some of
+   * the memory that a type can use to its other steps. Takes no lock.
    */
   public int maxCalls() {
     return Math.clamp(unusedByDescriptors() / 5 * 4 / CALLING_RUN_BYTES, 0, Integer.MAX_VALUE);
   }
 
   /**
-   * Sets how many calls in flight belong to steps with a backlog. Until they end, the capacity stays
-   * as large as {@link #maxCalls} assumed, so that the backlog's descriptors cannot take what is left
-   * for other steps. Takes no lock.
+   * Sets how many calls in flight belong to steps with a backlog. Until they end, the capacity
+   * stays as large as {@link #maxCalls} assumed, so that the backlog's descriptors cannot take what
+   * is left for other steps. Takes no lock.
    */
   public void setThrottledCalls(int count) {
     throttledCalls = count;

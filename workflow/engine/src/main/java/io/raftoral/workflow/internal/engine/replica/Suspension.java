@@ -107,7 +107,8 @@ public final class Suspension {
   public void checkFinally(Branch branch, Throwable thrown) {
     Bug bug =
         (host.isProbe() || isBug(thrown))
-                && !(thrown instanceof Incarnation.ThreadDiscarded || thrown instanceof ContinueAsNew)
+                && !(thrown instanceof Incarnation.ThreadDiscarded
+                    || thrown instanceof ContinueAsNew)
                 && !branch.scope().recordsExceptions()
                 && !CatchBlocks.willCatch(thrown)
             ? blockingBug(branch, thrown)
@@ -165,7 +166,8 @@ public final class Suspension {
             .setBugMessage(
                 branch
                     .services()
-                    .sealOrRedact(Texts.storable(Texts.cut(message.strip(), RunActivity.MAX_ERROR))));
+                    .sealOrRedact(
+                        Texts.storable(Texts.cut(message.strip(), RunActivity.MAX_ERROR))));
 
     long position = branch.journal().position();
     try (ShortLock _ = host.hold()) {
@@ -236,7 +238,9 @@ public final class Suspension {
                 : "; this exception indicates a bug")
             + ", so the run has not failed. Deploy a fix, or retry the run if the cause was temporary"
             + (BugReporter.canReport(host, branch.services())
-                ? ". To let the exception through, fail the step '" + bug.getStep().getEffect() + "'"
+                ? ". To let the exception through, fail the step '"
+                    + bug.getStep().getEffect()
+                    + "'"
                 : "");
     return new RunProblem(RunProblem.Kind.ENGINE_FAILURE, message, 0, "", "", line, stack);
   }

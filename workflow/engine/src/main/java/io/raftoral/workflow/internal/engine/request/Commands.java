@@ -270,7 +270,8 @@ final class Commands {
     RunInfo target = reader.info(id);
     if (target != null) {
       StaleCompletions.check(reader, target, signal);
-      checkMessageSchema(target.type(), target.version(), signal.name(), signal.update(), json, signal.json());
+      checkMessageSchema(
+          target.type(), target.version(), signal.name(), signal.update(), json, signal.json());
     }
     boolean validated = false;
     if (signal.update()) {
@@ -499,7 +500,13 @@ final class Commands {
       checkUpdateDeclared(
           startRequest.workflowId(), types.find(start.type(), version), startRequest.signal());
     }
-    checkMessageSchema(start.type(), version, startRequest.signal(), startRequest.update(), json, startRequest.signalJson());
+    checkMessageSchema(
+        start.type(),
+        version,
+        startRequest.signal(),
+        startRequest.update(),
+        json,
+        startRequest.signalJson());
     return new Command.StartWithOptions(
         start,
         startRequest.requestId(),
@@ -672,11 +679,13 @@ final class Commands {
     }
     boolean isLossless = UnknownProperties.of(inputJson, canonical).isEmpty();
     String rename =
-        isLossless ? null : capabilities
-            .deployments()
-            .schemas()
-            .changes(type.name(), type.version())
-            .checkJson(type.inputType(), inputJson);
+        isLossless
+            ? null
+            : capabilities
+                .deployments()
+                .schemas()
+                .changes(type.name(), type.version())
+                .checkJson(type.inputType(), inputJson);
     if (rename != null) {
       throw RequestErrors.badRequest(
           "the input for workflow type "
@@ -702,7 +711,8 @@ final class Commands {
   }
 
   /** Rejects a signal or update whose name or properties are misspelled, or another build's. */
-  private void checkMessageSchema(String workflowType, int version, String name, boolean isUpdate, byte[] json, byte[] sent) {
+  private void checkMessageSchema(
+      String workflowType, int version, String name, boolean isUpdate, byte[] json, byte[] sent) {
     Type type = messageType(workflowType, version, name);
     SchemaRegistry schemas = capabilities.deployments().schemas();
     SchemaChanges changes = schemas.changes(workflowType, version);
@@ -712,8 +722,14 @@ final class Commands {
     }
     if (problem != null) {
       throw RequestErrors.badRequest(
-          "\"" + name + "\" was not sent to workflow type " + workflowType + ": "
-              + (type == null ? problem : DecodingErrors.forSender(problem, config.envelopes(), sent)));
+          "\""
+              + name
+              + "\" was not sent to workflow type "
+              + workflowType
+              + ": "
+              + (type == null
+                  ? problem
+                  : DecodingErrors.forSender(problem, config.envelopes(), sent)));
     }
     if (type != null) {
       checkIncoming("the value of " + (isUpdate ? "update " : "signal ") + name, type, json, sent);
@@ -729,8 +745,8 @@ final class Commands {
 
   /**
    * Compares a stored input with a canonical one. The stored input is canonicalized again, because
-   * the input class may have gained fields since it was written. The order of maps and sets is ignored. The stored input may have further
-   * properties that this build does not know.
+   * the input class may have gained fields since it was written. The order of maps and sets is
+   * ignored. The stored input may have further properties that this build does not know.
    */
   private boolean isSameInput(
       WorkflowType<?, ?> type, int edition, byte[] storedInput, byte[] json) {
@@ -747,7 +763,10 @@ final class Commands {
       byte[] canonical = reencodeInput(type, edition, json);
       byte[] stored = reencodeInput(type, edition, storedJson);
       Payloads payloads = Payloads.ofRequests().withNumbersOf(edition);
-      return new TypedValue(payloads, type.inputType(), payloads.decode("the input", type.inputType(), canonical))
+      return new TypedValue(
+                  payloads,
+                  type.inputType(),
+                  payloads.decode("the input", type.inputType(), canonical))
               .isSameAs(canonical, stored)
           && UnknownProperties.of(storedJson, stored)
               .containsAll(UnknownProperties.of(json, canonical));
@@ -991,7 +1010,9 @@ final class Commands {
     // does not know. It may also change only the order of a map or set.
     return isSameInput(type, CURRENT_EDITION, resealed, json)
             && isSameInput(type, CURRENT_EDITION, json, storedJson)
-            && Arrays.equals(reencodeInput(type, CURRENT_EDITION, storedJson), reencodeInput(type, CURRENT_EDITION, json))
+            && Arrays.equals(
+                reencodeInput(type, CURRENT_EDITION, storedJson),
+                reencodeInput(type, CURRENT_EDITION, json))
         ? resealed
         : sealInput(json);
   }

@@ -179,7 +179,8 @@ final class RestartCommands {
             request.by(),
             false),
         runs,
-        (keys, head) -> keys.sameKeys(request.step(), request.confirmed(), head, runs, clock.nowMs()));
+        (keys, head) ->
+            keys.sameKeys(request.step(), request.confirmed(), head, runs, clock.nowMs()));
   }
 
   /** Repeats a check of the client, which may be older, or may have read the parent too early. */

@@ -47,8 +47,7 @@ record RestoreRequest(
    *
    * @throws ConfigurationException if the backup is unusable, or has been restored before
    */
-  static Backup create(Path directory, String fileName, Set<String> members)
-      throws IOException {
+  static Backup create(Path directory, String fileName, Set<String> members) throws IOException {
     Path file = directory.resolveSibling(fileName);
     Path volume = directory.resolveSibling("");
     if (!Files.isRegularFile(file)) {
@@ -80,11 +79,7 @@ record RestoreRequest(
     Files.writeString(
         staged.resolve(REQUEST),
         String.join(
-            "\n",
-            fileName,
-            backup.id() + "-" + unique,
-            String.join(",", members),
-            "hold\n"),
+            "\n", fileName, backup.id() + "-" + unique, String.join(",", members), "hold\n"),
         StandardOpenOption.CREATE_NEW,
         StandardOpenOption.SYNC);
     for (String node : members) {

@@ -31,7 +31,9 @@ class DifferingPeriodsTest {
                 "n1",
                 types,
                 _ -> 1,
-                () -> new DeploymentState.Snapshot(List.of(), null, SchemaState.Schemas.NONE, List.of())));
+                () ->
+                    new DeploymentState.Snapshot(
+                        List.of(), null, SchemaState.Schemas.NONE, List.of())));
     cluster.setMembers(new ConfState(VOTERS, List.of(LEARNER), List.of(), List.of(), false));
     Random random = new Random(1);
     for (int trial = 0; trial < 300; trial++) {

@@ -47,7 +47,8 @@ final class CallRules {
   private static final Pattern CONCURRENT_TYPES =
       Pattern.compile("java/util/concurrent/(atomic/.*|Concurrent(Hash|SkipList).*)");
   private static final Pattern AGENT_PARTS =
-      Pattern.compile(".*(ChatMemory(Provider|Store)?|(Chat|Moderation)Model|ContentRetriever|RetrievalAugmentor)");
+      Pattern.compile(
+          ".*(ChatMemory(Provider|Store)?|(Chat|Moderation)Model|ContentRetriever|RetrievalAugmentor)");
   private static final Set<String> FORMATTERS =
       Set.of("java/util/Formatter", "java/io/PrintStream", "java/io/PrintWriter");
   private static final Set<String> STRING_CONVERSIONS =
@@ -81,7 +82,10 @@ final class CallRules {
         && (isAtomic || MUTATORS.matcher(call.name()).matches() || isStateful(call))) {
       visit.report(Rule.STATIC_STATE, call.shown() + " on " + holder, line);
     } else if (sharedAgentPart(call) != null) {
-      visit.report(Rule.STATIC_STATE, call.shown() + " with " + Advice.INJECTED + sharedAgentPart(call), line);
+      visit.report(
+          Rule.STATIC_STATE,
+          call.shown() + " with " + Advice.INJECTED + sharedAgentPart(call),
+          line);
     } else if (isParallel(call)) {
       visit.report(Rule.THREAD, call.shown() + " in parallel", line);
     } else if (call.isOf("javax/crypto/Cipher", "init") && isRandomEncryption(call)) {
@@ -91,12 +95,16 @@ final class CallRules {
     }
   }
 
-  /** Whether a LangChain4j class keeps state or performs I/O, although its methods may be called. */
+  /**
+   * Whether a LangChain4j class keeps state or performs I/O, although its methods may be called.
+   */
   static boolean isAgentPart(String type) {
     return type.startsWith("dev/langchain4j/") && AGENT_PARTS.matcher(type).matches();
   }
 
-  /** Returns the class of an injected object that a LangChain4j call would use as it is, or null. */
+  /**
+   * Returns the class of an injected object that a LangChain4j call would use as it is, or null.
+   */
   private static @Nullable String sharedAgentPart(MethodCall call) {
     if (!call.owner().startsWith("dev/langchain4j/")) {
       return null;

@@ -101,7 +101,6 @@ public final class Scan {
   private final Map<Finding, Finding> findings = new LinkedHashMap<>();
   private final Map<String, Finding> consequences = new HashMap<>();
 
-
   /** The methods that call {@code continueAsNew}, by key. */
   private final Map<String, Declared> continuing = new LinkedHashMap<>();
 
@@ -156,7 +155,8 @@ public final class Scan {
    * The findings for a workflow class.
    *
    * @param findings nondeterministic code
-   * @param misuses caught exceptions that cannot be rebuilt, missing time limits and wrong arguments
+   * @param misuses caught exceptions that cannot be rebuilt, missing time limits and wrong
+   *     arguments
    * @param notes uncertain findings
    */
   public record Result(List<Finding> findings, List<LintMessage> misuses, List<Finding> notes) {}

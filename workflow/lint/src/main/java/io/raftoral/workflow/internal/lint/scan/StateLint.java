@@ -459,7 +459,8 @@ public final class StateLint {
             .toList();
     // While a handler awaits a condition, the ending run takes all messages.
     boolean takesMessages =
-        others.stream().anyMatch(each -> each.kind() == Kind.WAIT && each.what().contains("await("));
+        others.stream()
+            .anyMatch(each -> each.kind() == Kind.WAIT && each.what().contains("await("));
     Set<Target> needed =
         reads.reversed().stream()
             .takeWhile(each -> takesMessages || !each.yields())

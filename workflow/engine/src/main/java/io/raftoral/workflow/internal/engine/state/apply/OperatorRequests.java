@@ -52,9 +52,7 @@ record OperatorRequests(StateWriter writer) {
               new Key(c.id(), c.requestId(), "schedule " + c.action().name());
           default -> null;
         };
-    return key == null
-            || key.requestId.isEmpty()
-            || writer.meta.format() < Format.ELEVENTH
+    return key == null || key.requestId.isEmpty() || writer.meta.format() < Format.ELEVENTH
         ? null
         : key;
   }

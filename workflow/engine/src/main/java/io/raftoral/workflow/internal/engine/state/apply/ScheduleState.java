@@ -48,7 +48,8 @@ final class ScheduleState {
   /** The number of schedules. Counting them reads all their inputs, so no command does that. */
   private long count;
 
-  ScheduleState(StateWriter writer, Signals signals, QueueState queues, DeploymentState deployments) {
+  ScheduleState(
+      StateWriter writer, Signals signals, QueueState queues, DeploymentState deployments) {
     this.writer = writer;
     this.signals = signals;
     this.queues = queues;
@@ -224,7 +225,8 @@ final class ScheduleState {
       case PAUSE -> {
         long backlog = waits(schedule) ? progress.waiting().size() : 0;
         ScheduleSkips skips =
-            ScheduleSkips.NONE.withBlocked(progress.paused() ? progress.skips().blocked() : backlog);
+            ScheduleSkips.NONE.withBlocked(
+                progress.paused() ? progress.skips().blocked() : backlog);
         put(schedule, schedule.with(progress.pause(true).due(Schedule.NEVER).withSkips(skips)));
       }
       case RESUME -> {

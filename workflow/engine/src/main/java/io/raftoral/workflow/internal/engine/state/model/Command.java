@@ -441,8 +441,8 @@ public sealed interface Command {
    *
    * @param epoch the epoch under which the effect runs
    * @param position the position of the current attempt
-   * @param first the position of the first attempt. Since format 11, its negative marks that attempt
-   *     as unsent, and -1 removes the mark
+   * @param first the position of the first attempt. Since format 11, its negative marks that
+   *     attempt as unsent, and -1 removes the mark
    * @param json must not be modified
    */
   record Progress(

@@ -110,7 +110,8 @@ public sealed interface Outcome {
 
     /** Returns a copy with another encoding of the same value. */
     public InboxEntry withValue(byte[] changed) {
-      return new InboxEntry(sequence, requestId, name, changed, update, strict, validated, arrivedMs);
+      return new InboxEntry(
+          sequence, requestId, name, changed, update, strict, validated, arrivedMs);
     }
 
     /** Creates an entry that is neither strict nor validated. */

@@ -82,7 +82,8 @@ class OperatorRequestsTest {
                   "q", QueueLimits.atMost(random.nextInt(1, 4)), random.nextBoolean(), id));
       case 2 ->
           new Command.ChangeQueue(
-              0, new ChangeQueue("q", List.of(ChangeQueue.Kind.values()).get(random.nextInt(5)), id));
+              0,
+              new ChangeQueue("q", List.of(ChangeQueue.Kind.values()).get(random.nextInt(5)), id));
       case 3 ->
           new Command.CreateSchedule(
               0,
