@@ -92,7 +92,7 @@ final class MediaCipher {
         Objects.requireNonNull(client.get()).clusterStatus(false).nodes().stream()
             .mapToInt(NodeStatus::format)
             .max()
-            .orElse(Format.FIRST);
+            .orElseThrow();
     isUpgraded = format >= Format.ELEVENTH;
     return Format.hasBeenRaised(format) && format < Format.ELEVENTH;
   }
