@@ -147,7 +147,7 @@ public final class Incarnation {
     guard = new ReplayGuard(this, host.info(), services);
     ledger = new WorkLedger(new LedgerJournal(), services.reader(), host.info());
     suspension = new Suspension(host);
-    updateHold = new UpdateHold(host::hold, host.info().cooperative());
+    updateHold = new UpdateHold(host, host.info().cooperative());
     waitingMessages = host.requests().signals();
     execution = host.code().newExecution(this, host);
   }
@@ -382,7 +382,7 @@ public final class Incarnation {
         inbox =
             new InboxIndex(
                 host.info(),
-                host::hold,
+                host,
                 services.reader(),
                 host.firstSignal(),
                 this::chargeBytes,
