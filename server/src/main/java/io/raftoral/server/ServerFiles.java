@@ -1,8 +1,8 @@
 package io.raftoral.server;
 
 import io.raftoral.proto.Directories;
-import io.raftoral.proto.OwnerOnly;
 import io.raftoral.proto.Roster;
+import io.raftoral.proto.files.OwnerOnly;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.server.internal.SnapshotStore;

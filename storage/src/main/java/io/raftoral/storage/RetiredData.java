@@ -1,7 +1,7 @@
 package io.raftoral.storage;
 
 import io.raftoral.proto.Directories;
-import io.raftoral.proto.OwnerOnly;
+import io.raftoral.proto.files.OwnerOnly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -71,7 +71,7 @@ class ModuleDirectionTest {
         .layer("proto")
         .definedBy("io.raftoral.proto", "io.raftoral.proto.v1..")
         .layer("log")
-        .definedBy("io.raftoral.proto.log..")
+        .definedBy("io.raftoral.proto.log..", "io.raftoral.proto.files..")
         .layer("transport")
         .definedBy("io.raftoral.transport..")
         .layer("storage")

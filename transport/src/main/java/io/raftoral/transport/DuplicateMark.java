@@ -1,6 +1,6 @@
 package io.raftoral.transport;
 
-import io.raftoral.proto.OwnerOnly;
+import io.raftoral.proto.files.OwnerOnly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

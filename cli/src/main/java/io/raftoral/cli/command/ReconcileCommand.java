@@ -1,7 +1,7 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
-import io.raftoral.proto.OwnerOnly;
+import io.raftoral.proto.files.OwnerOnly;
 import io.raftoral.transactions.RecoveryReport;
 import io.raftoral.transactions.RestoreReconciler;
 import io.raftoral.transactions.jdbc.ConnectionSource;

@@ -1,6 +1,6 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.proto.OwnerOnly;
+import io.raftoral.proto.files.OwnerOnly;
 import io.raftoral.proto.v1.ClientProto.InboxPage;
 import io.raftoral.transactions.RecoveryReport;
 import io.raftoral.transactions.RestoreReconciler.LostStep;

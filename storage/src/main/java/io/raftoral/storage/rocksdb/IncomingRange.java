@@ -1,7 +1,7 @@
 package io.raftoral.storage.rocksdb;
 
 import io.raftoral.proto.Directories;
-import io.raftoral.proto.OwnerOnly;
+import io.raftoral.proto.files.OwnerOnly;
 import io.raftoral.storage.ChecksummedText;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.StorageException.Kind;

@@ -1,7 +1,7 @@
 package io.raftoral.storage.wal;
 
 import io.raftoral.proto.Directories;
-import io.raftoral.proto.OwnerOnly;
+import io.raftoral.proto.files.OwnerOnly;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

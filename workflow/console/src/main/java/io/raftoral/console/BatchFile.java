@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftoral.console.Batch.BatchView.Result;
 import io.raftoral.console.web.Json;
-import io.raftoral.proto.OwnerOnly;
+import io.raftoral.proto.files.OwnerOnly;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.internal.payload.Envelopes;

@@ -2,7 +2,7 @@ package io.raftoral.workflow.internal.wire;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftoral.proto.Directories;
-import io.raftoral.proto.OwnerOnly;
+import io.raftoral.proto.files.OwnerOnly;
 import io.raftoral.proto.v1.BackupProto;
 import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.ConfigurationException;

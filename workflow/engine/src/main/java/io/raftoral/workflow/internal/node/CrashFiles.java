@@ -1,6 +1,6 @@
 package io.raftoral.workflow.internal.node;
 
-import io.raftoral.proto.OwnerOnly;
+import io.raftoral.proto.files.OwnerOnly;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.internal.engine.quarantine.CrashStore;
 import io.raftoral.workflow.internal.support.Debugger;

@@ -2,8 +2,8 @@ package io.raftoral.workflow.internal.node;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftoral.proto.Directories;
-import io.raftoral.proto.OwnerOnly;
 import io.raftoral.proto.Roster;
+import io.raftoral.proto.files.OwnerOnly;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.storage.DataDirectory;

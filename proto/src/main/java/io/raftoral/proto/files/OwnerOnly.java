@@ -1,4 +1,4 @@
-package io.raftoral.proto;
+package io.raftoral.proto.files;
 
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
