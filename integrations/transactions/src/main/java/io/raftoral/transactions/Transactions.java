@@ -207,6 +207,14 @@ public final class Transactions extends WorkflowStarts {
    * workflow waits for the commit. If the commit or an after-commit hook throws, this method checks
    * by the key whether the transaction committed, and returns the result if so.
    *
+   * <p>A statement that waits for a lock is cancelled too with the PostgreSQL, MariaDB and MySQL
+   * drivers; with others, it waits until the lock timeout. Behind PgBouncer, this needs PostgreSQL
+   * 14, and misses the transactions that were open at the first timeout unless you set {@code
+   * client_connection_check_interval}.
+   *
+   * <p>A stored result with a renamed or incompatible property blocks the run until a build can
+   * read it. An at-most-once step then needs a verifier.
+   *
    * @param type the class of the result
    * @throws IllegalStateException if called outside a side effect, in a read-only one, on a thread
    *     that is already in a transaction, or a second time in one side effect, which would reuse
@@ -574,6 +582,8 @@ public final class Transactions extends WorkflowStarts {
    * effects, for example in a request handler that stores an order and calls {@code start(…)} for
    * its workflow.
    *
+   * <p>An exception from an after-commit hook propagates although the transaction has committed.
+   *
    * @throws TransactionFailedException if the database rejects the transaction, or rolled it back
    *     after an error that the body caught; after a lost connection, the transaction may
    *     nevertheless have committed
@@ -662,6 +672,10 @@ public final class Transactions extends WorkflowStarts {
    * <p>The client's own requests about a workflow then wait for that workflow's committed rows.
    * With the client of a simulated cluster, the simulator runs the dispatcher.
    *
+   * <p>A request waits for all of those rows if this process wrote one, and otherwise only if the
+   * workflow does not exist yet. It does not wait if the database has no connection for it within
+   * two seconds.
+   *
    * @param client the client to send starts with; closing the dispatcher does not close it
    * @throws ConfigurationException if the tables lack a required migration, or if the client has a
    *     value codec and this instance has none
@@ -728,6 +742,8 @@ public final class Transactions extends WorkflowStarts {
    * of other clusters are kept, even if those clusters have the same name, and so are those of held
    * workflows. Starts that were sent before that backup are deleted too.
    *
+   * <p>The rows of failed steps that can still be retried are kept.
+   *
    * @param oldestBackup when the oldest such backup was taken, or the current time if there are no
    *     backups
    * @return the number of steps deleted
@@ -751,6 +767,8 @@ public final class Transactions extends WorkflowStarts {
    *
    * <p>Stop the original cluster first. The call is safe to repeat until workflows are resumed. It
    * cannot detect side effects other than {@link #once}, or lost messages.
+   *
+   * <p>The report's keys are percent-encoded, as in {@code raftoral_steps}.
    *
    * @throws IllegalStateException unless the cluster holds all workflows
    */

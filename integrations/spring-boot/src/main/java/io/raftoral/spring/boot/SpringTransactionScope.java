@@ -32,6 +32,11 @@ import org.springframework.transaction.support.TransactionTemplate;
  * <p>An application with a single database gets an auto-configured {@code Transactions} bean that
  * uses this scope. With several databases, create one for each: {@code Transactions.of(database,
  * new SpringTransactionScope(manager, database))}.
+ *
+ * <p>A {@code Transactions} bean gets a dispatcher and meters if it is primary, or names {@code
+ * raftoral.cluster} with {@code withCluster}. One that names no cluster also gets them if no bean
+ * is primary and there is a single {@code RaftoralClient} bean. Any other causes a warning at
+ * startup.
  */
 public final class SpringTransactionScope implements TransactionScope {
   private final PlatformTransactionManager manager;

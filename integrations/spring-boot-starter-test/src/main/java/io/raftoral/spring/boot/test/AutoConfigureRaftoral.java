@@ -18,6 +18,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * virtual time with the application's workflows, beans, queues and schedules. During the test, the
  * application's client and outbox use that cluster instead of the node. See also {@link
  * #injectBuilder}.
+ *
+ * <p>The node has no TLS, so it ignores {@code raftoral.access-file}, unless the application has a
+ * {@code NodeBuilderCustomizer} and no SSL bundle. The JSON Lines export uses a temporary
+ * directory, unless the test's own properties, resources or {@code @ActiveProfiles} file set a
+ * location. The JDBC export writes to the test's {@code DataSource}, if there is one. {@code
+ * HistoryExporter} beans stay active.
  */
 @Documented
 @Inherited

@@ -35,11 +35,6 @@ interface TransactionsPage {
     builder.register(Checkout.class, transactions);
   }
 
-  default Transactions isolate(Transactions transactions) {
-    Transactions serializable = transactions.withIsolation(Connection.TRANSACTION_SERIALIZABLE);
-    return serializable;
-  }
-
   default void startFromTransaction(Transactions transactions, Order order) {
     transactions.inTransaction(connection -> {
       insert(connection, order);
@@ -87,10 +82,5 @@ interface TransactionsPage {
       orders.save(order);
       transactions.start(Checkout::run, "order-" + order.id(), order);
     }
-  }
-
-  default Transactions nameCluster(DataSource dataSource) {
-    Transactions transactions = Transactions.of(dataSource).withCluster("shop");
-    return transactions;
   }
 }
