@@ -1,7 +1,5 @@
 package io.raftoral.benchmarks.cluster;
 
-import static io.raftoral.benchmarks.cluster.EngineCluster.ELECTION_TIMEOUT;
-
 import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.load.SampleOrders;
 import io.raftoral.workflow.LogStoreType;
@@ -124,10 +122,9 @@ public final class AssigningWorkflows implements AutoCloseable {
     cluster =
         EngineCluster.start(
             NODES,
-            ELECTION_TIMEOUT,
             directory,
             active -> List.of(type(api, active).withStandby(standby)),
-            node -> node.retention(RETENTION).logStore(log));
+            node -> EngineCluster.tolerateOverload(node).retention(RETENTION).logStore(log));
   }
 
   private static String id(int number) {

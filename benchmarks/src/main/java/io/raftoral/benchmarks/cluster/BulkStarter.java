@@ -9,7 +9,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
-import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Starts many workflows with bounded concurrency. Their IDs are {@code prefix-0} and so on. */
@@ -30,24 +29,19 @@ public final class BulkStarter<I, O extends @Nullable Object> {
 
   /** Starts the workflows without waiting for their results. */
   public void start(String prefix, int count, I input) throws InterruptedException {
-    startAll(prefix, 0, count, _ -> input, started -> {});
+    startAll(prefix, 0, count, input, started -> {});
   }
 
   /** Runs the workflows numbered {@code from} to {@code to}, exclusive, to completion. */
   public void run(String prefix, int from, int to, I input) throws InterruptedException {
-    startAll(prefix, from, to, _ -> input, WorkflowHandle::result);
-  }
-
-  /** Like {@link #run}, with a separate input for each workflow. */
-  public void runEach(String prefix, int count, IntFunction<I> inputs) throws InterruptedException {
-    startAll(prefix, 0, count, inputs, WorkflowHandle::result);
+    startAll(prefix, from, to, input, WorkflowHandle::result);
   }
 
   private void startAll(
       String prefix,
       int from,
       int to,
-      IntFunction<I> inputs,
+      I input,
       Consumer<WorkflowHandle<O>> afterStart)
       throws InterruptedException {
     Semaphore slots = new Semaphore(CONCURRENCY);
@@ -58,7 +52,6 @@ public final class BulkStarter<I, O extends @Nullable Object> {
           progress.accept(i);
         }
         String id = prefix + "-" + i;
-        I input = inputs.apply(i);
         slots.acquire();
         threads.execute(() -> {
           try {

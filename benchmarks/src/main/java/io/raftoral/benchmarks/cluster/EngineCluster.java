@@ -19,7 +19,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -27,13 +26,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster of workflow nodes for benchmarks, all embedded in this JVM. The <i>active</i> node is
- * the leader, once it is ready to execute workflows.
+ * A cluster of workflow nodes for benchmarks, all embedded in this JVM, with default options unless
+ * the caller sets others. The <i>active</i> node is the leader, once it is ready to execute workflows.
  */
 public final class EngineCluster implements AutoCloseable {
-  /** The ID prefix of the runs that {@link #awaitLength} can wait for. */
-  public static final String TRACKED = "tracked-";
-
   /** An election timeout long enough that a saturated machine causes no election. */
   public static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
 
@@ -42,12 +38,9 @@ public final class EngineCluster implements AutoCloseable {
 
   private static final Duration CLIENT_TIMEOUT = Duration.ofMinutes(10);
   private static final int MAX_REQUESTS = 20_000;
-
-  /** Above the default, because the failover benchmark uses very long journals. */
   private static final int MAX_JOURNAL = 1_000_000;
 
   private final Path directory;
-  private final Duration electionTimeout;
   private final Function<BooleanSupplier, List<WorkflowType<?, ?>>> types;
   private final Consumer<NodeBuilder> settings;
   private final SortedMap<String, String> addresses = new TreeMap<>();
@@ -57,25 +50,18 @@ public final class EngineCluster implements AutoCloseable {
   /**
    * Starts nodes {@code n1}, {@code n2}, … and waits until all have caught up. The directory is
    * empty, or has the data of an earlier cluster of the same size.
-   */
-  public static EngineCluster start(
-      int nodeCount, Duration electionTimeout, Path directory, List<WorkflowType<?, ?>> types) {
-    return start(nodeCount, electionTimeout, directory, _ -> types, _ -> {});
-  }
-
-  /**
-   * Starts a cluster with custom settings. {@code types} creates each node's workflow types, given
+   *
+   * <p>{@code types} creates each node's workflow types, given
    * a check for whether that node is the active leader. Ordinary workflows must not depend on that,
    * but benchmarks use it for pacing.
    */
   public static EngineCluster start(
       int nodeCount,
-      Duration electionTimeout,
       Path directory,
       Function<BooleanSupplier, List<WorkflowType<?, ?>>> types,
       Consumer<NodeBuilder> settings) {
     EngineCluster cluster =
-        new EngineCluster(nodeCount, electionTimeout, directory, types, settings);
+        new EngineCluster(nodeCount, directory, types, settings);
     boolean complete = false;
     try {
       cluster.addresses.keySet().forEach(cluster::startNode);
@@ -95,36 +81,35 @@ public final class EngineCluster implements AutoCloseable {
 
   private EngineCluster(
       int nodeCount,
-      Duration electionTimeout,
       Path directory,
       Function<BooleanSupplier, List<WorkflowType<?, ?>>> types,
       Consumer<NodeBuilder> settings) {
     this.settings = settings;
     this.directory = directory;
-    this.electionTimeout = electionTimeout;
     this.types = types;
     for (int i = 1; i <= nodeCount; i++) {
       addresses.put("n" + i, "127.0.0.1:" + FreePorts.next());
     }
   }
 
-  private void startNode(String name) {
+  /** Raises the limits that thousands of concurrent workflows would reach on a small machine. */
+  public static NodeBuilder tolerateOverload(NodeBuilder node) {
+    return node.electionTimeout(ELECTION_TIMEOUT)
+        .clientTimeout(CLIENT_TIMEOUT)
+        .maxConcurrentRequests(MAX_REQUESTS)
+        .maxJournal(MAX_JOURNAL);
+  }
 
+  private void startNode(String name) {
     NodeBuilder builder =
         Raftoral.node(name)
             .bootstrapWait(Duration.ZERO)
-            .cluster("bench")
             .listen(Objects.requireNonNull(addresses.get(name), name))
             .peers(addresses)
             .dataDir(directory.resolve(name))
-            .electionTimeout(electionTimeout)
-            .clientTimeout(CLIENT_TIMEOUT)
-            .maxConcurrentRequests(MAX_REQUESTS)
-            .maxJournal(MAX_JOURNAL)
             .listener(tracker);
     types.apply(() -> name.equals(tracker.active)).forEach(builder::register);
     settings.accept(builder);
-    tracker.started(name);
     runningNodes.put(name, builder.start());
   }
 
@@ -149,7 +134,11 @@ public final class EngineCluster implements AutoCloseable {
 
   /** Connects a client to all nodes over TCP, as another process would. The caller closes it. */
   public RaftoralClient connect() {
-    return RaftoralClient.connect(List.copyOf(addresses.values()), CLIENT_TIMEOUT);
+    return RaftoralClient.connect(addresses(), CLIENT_TIMEOUT);
+  }
+
+  public List<String> addresses() {
+    return List.copyOf(addresses.values());
   }
 
   /** Creates a queue. A new cluster rejects that until all members have reported their version. */
@@ -166,16 +155,6 @@ public final class EngineCluster implements AutoCloseable {
         });
   }
 
-  public Kill killActive() {
-    String name = awaitActive();
-    RaftoralNode victim = node(name);
-    tracker.markKilled(name);
-    long killNanos = System.nanoTime();
-    victim.kill();
-    runningNodes.remove(name);
-    return new Kill(name, killNanos);
-  }
-
   /** Kills a node that is not active, and returns its name. */
   public String killFollower() {
     String active = awaitActive();
@@ -189,36 +168,11 @@ public final class EngineCluster implements AutoCloseable {
     return name;
   }
 
-  /** A killed node, and the time just before the kill. */
-  public record Kill(String node, long nanos) {}
-
   /**
    * How many checkpoints, starts and ends the active nodes have applied since the cluster started.
    */
   public long activeCheckpoints() {
     return tracker.checkpoints.sum();
-  }
-
-  /** Waits until a checkpoint is applied on an active node after the last kill. */
-  public Resumption awaitCheckpoint() {
-    Await.until(
-        "a checkpoint after the last kill",
-        () -> tracker.check() && tracker.firstCheckpointNanos != 0);
-    return new Resumption(tracker.activatedNanos, tracker.firstCheckpointNanos);
-  }
-
-  /** When the new leader became active, and when it applied its first checkpoint. */
-  public record Resumption(long activeNanos, long checkpointNanos) {}
-
-  /**
-   * Waits until the run {@code id} has more than {@code checkpoints} checkpoints on the active
-   * node.
-   */
-  public void awaitLength(String id, long checkpoints) {
-    Await.until(
-        checkpoints + " checkpoints of run " + id,
-        DATA_TIMEOUT,
-        () -> tracker.check() && tracker.lengths.getOrDefault(id, 0L) > checkpoints);
   }
 
   /** Waits until {@code node} has applied what the active node had applied when this was called. */
@@ -267,25 +221,8 @@ public final class EngineCluster implements AutoCloseable {
   /** Tracks the active leader and counts its checkpoints. */
   private static final class LeaderTracker implements NodeListener {
     private final LongAdder checkpoints = new LongAdder();
-    private final Map<String, Long> lengths = new ConcurrentHashMap<>();
     private volatile @Nullable String active;
-    private volatile @Nullable String killed;
     private volatile @Nullable Throwable failure;
-    private volatile long activatedNanos;
-    private volatile long firstCheckpointNanos;
-
-    /** Ignores the events of a killed node until it restarts. */
-    void markKilled(String node) {
-      killed = node;
-      active = null;
-      firstCheckpointNanos = 0;
-    }
-
-    void started(String node) {
-      if (node.equals(killed)) {
-        killed = null;
-      }
-    }
 
     /** Returns true, or throws if a node has failed, so that callers stop waiting. */
     boolean check() {
@@ -304,10 +241,7 @@ public final class EngineCluster implements AutoCloseable {
 
     @Override
     public void activated(String node, long term) {
-      if (!node.equals(killed)) {
-        activatedNanos = System.nanoTime();
-        active = node;
-      }
+      active = node;
     }
 
     @Override
@@ -321,12 +255,6 @@ public final class EngineCluster implements AutoCloseable {
     public void checkpointApplied(String node, String workflowId, long position, long term) {
       if (node.equals(active)) {
         checkpoints.increment();
-        if (firstCheckpointNanos == 0) {
-          firstCheckpointNanos = System.nanoTime();
-        }
-        if (workflowId.startsWith(TRACKED)) {
-          lengths.put(workflowId, position);
-        }
       }
     }
   }

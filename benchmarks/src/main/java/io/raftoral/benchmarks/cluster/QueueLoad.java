@@ -1,7 +1,5 @@
 package io.raftoral.benchmarks.cluster;
 
-import static io.raftoral.benchmarks.cluster.EngineCluster.ELECTION_TIMEOUT;
-
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.Workload;
 import io.raftoral.workflow.QueueEntry;
@@ -35,7 +33,7 @@ public final class QueueLoad implements Workload {
    */
   public QueueLoad(int nodes, Path directory, int running, int valueBytes, boolean awaitResults) {
     type = new StepWorkflows(valueBytes).type(StepWorkflows.Kind.EFFECT);
-    cluster = EngineCluster.start(nodes, ELECTION_TIMEOUT, directory, List.of(type));
+    cluster = EngineCluster.start(nodes, directory, _ -> List.of(type), _ -> {});
     client = cluster.client();
     this.awaitResults = awaitResults;
     cluster.putQueue(QUEUE, QueueLimits.atMost(running).withWaiting(Integer.MAX_VALUE));

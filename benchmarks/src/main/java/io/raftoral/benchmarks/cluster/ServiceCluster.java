@@ -7,10 +7,8 @@ import io.raftoral.benchmarks.load.Await;
 import io.raftoral.benchmarks.load.ChildJvm;
 import io.raftoral.benchmarks.load.ChildProcess;
 import io.raftoral.benchmarks.load.ClusterProcesses;
-import io.raftoral.benchmarks.load.CpuQuota;
 import io.raftoral.benchmarks.load.InjectedDelay;
 import io.raftoral.benchmarks.load.PrivateNetwork;
-import io.raftoral.workflow.Owners;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,22 +24,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Runs three {@link ServiceNode}s, numbered from 1, each with its own host, disk delay and cgroup.
+ * Runs three {@link ServiceNode}s, numbered from 1, each with its own host and disk delay.
  */
 public final class ServiceCluster implements AutoCloseable {
   public static final List<Integer> NODES = List.of(1, 2, 3);
 
   private static final int HEAP_MIB = 512;
   private static final long TIMEOUT_SECONDS = 90;
-
-  /** What the processes embed. */
-  public enum Kind {
-    /** A workflow node with {@code avoidSlowNodes}. */
-    AVOIDING,
-    /** A workflow node without it. */
-    DEFAULT,
-    RAFT_SERVER
-  }
 
   /** How a call ended. {@code FAILED} means that the workflow failed, not just the request. */
   public enum Ending {
@@ -51,40 +40,22 @@ public final class ServiceCluster implements AutoCloseable {
     WRONG
   }
 
-  /** The result of a call on {@code node}. */
-  public record Reply(int node, Ending ending) {}
-
-  /** A node's view of itself, and the names of the nodes that it reports as slow or set aside. */
-  public record Status(
-      String node,
-      long nanos,
-      boolean leads,
-      boolean available,
-      List<String> named,
-      List<String> aside) {
+  /** A node's view of itself, and the nodes that it reports as slow or set aside. */
+  public record Status(String node, boolean leads, boolean available, List<String> impaired) {
     public boolean healthy() {
-      return available && named.isEmpty() && aside.isEmpty();
+      return available && impaired.isEmpty();
     }
   }
 
-  private final Kind kind;
-  private final PrivateNetwork network;
   private final ClusterProcesses processes;
   private final List<InjectedDelay> disks = new ArrayList<>();
-  private final List<CpuQuota> quotas = new ArrayList<>();
   private final Map<String, CompletableFuture<String>> pending = new ConcurrentHashMap<>();
   private final AtomicLong requests = new AtomicLong();
   private final AtomicLong calls = new AtomicLong();
-  private final AtomicLong polls = new AtomicLong();
-
-  /** The node that receives no calls because it is restarting; 0 if there is none. */
-  private volatile int restarting;
 
   /** Starts the processes, and waits until each has served a call. */
-  public ServiceCluster(Path parent, Kind kind, PrivateNetwork network)
+  public ServiceCluster(Path parent, boolean everyNode, PrivateNetwork network)
       throws IOException, InterruptedException {
-    this.kind = kind;
-    this.network = network;
     processes =
         new ClusterProcesses(
             Files.createTempDirectory(parent, "cluster-"),
@@ -93,9 +64,7 @@ public final class ServiceCluster implements AutoCloseable {
     try {
       for (int node : NODES) {
         disks.add(new InjectedDelay(parent));
-        quotas.add(CpuQuota.create());
-        cpu(node).setHighPriority(false);
-        launch(node);
+        launch(node, everyNode, network);
       }
       NODES.forEach(this::awaitServing);
     } catch (IOException | InterruptedException | RuntimeException failed) {
@@ -104,14 +73,16 @@ public final class ServiceCluster implements AutoCloseable {
     }
   }
 
-  private void launch(int node) throws IOException {
-    List<String> java =
-        ChildJvm.command(
-            HEAP_MIB,
-            ServiceNode.class,
-            NodeArguments.of(processes, name(node), Owners.EVERY_NODE, kind));
-    // In this order, the CPU quota does not also throttle the process that delays the syncs.
-    List<String> command = disk(node).wrapSyncs(cpu(node).wrap(network.wrap(node, java)));
+  private void launch(int node, boolean everyNode, PrivateNetwork network) throws IOException {
+    List<String> arguments =
+        List.of(
+            name(node),
+            processes.address(name(node)),
+            processes.peers(),
+            processes.directory().resolve(name(node)).toString(),
+            String.valueOf(everyNode));
+    List<String> java = ChildJvm.command(HEAP_MIB, ServiceNode.class, arguments);
+    List<String> command = disk(node).wrapSyncs(network.wrap(node, java));
     ChildProcess process = processes.launchPiped(name(node), command);
     Thread.ofPlatform().daemon().start(() -> readResponses(process));
   }
@@ -132,7 +103,7 @@ public final class ServiceCluster implements AutoCloseable {
         "a result from " + name(node),
         () -> {
           process(node).requireAlive();
-          return call(node, calls.incrementAndGet()).join().ending() == Ending.OK;
+          return call(node, calls.incrementAndGet()) == Ending.OK;
         });
   }
 
@@ -150,24 +121,12 @@ public final class ServiceCluster implements AutoCloseable {
         .whenComplete((_, _) -> pending.remove(id));
   }
 
-  /** Runs an order or a command. The nodes take turns, whether or not they are healthy. */
-  public CompletableFuture<Reply> call() {
-    long number = calls.incrementAndGet();
-    int node = 1 + (int) (number % NODES.size());
-    return node == restarting ? call() : call(node, number);
-  }
-
   /** Runs an order on one node. Repeating its number, on any node, awaits the same run. */
-  public CompletableFuture<Reply> call(int node, long number) {
-    return send(node, Verb.CALL, number).thenApply(text -> new Reply(node, Ending.valueOf(text)));
+  public Ending call(int node, long number) {
+    return Ending.valueOf(send(node, Verb.CALL, number).join());
   }
 
-  /** Asks the next node for its status, which is empty if the node does not respond. */
-  public CompletableFuture<Optional<Status>> poll() {
-    int node = 1 + (int) (polls.incrementAndGet() % NODES.size());
-    return node == restarting ? poll() : status(node);
-  }
-
+  /** Asks a node for its status, which is empty if the node does not respond. */
   public CompletableFuture<Optional<Status>> status(int node) {
     return send(node, Verb.STATUS, "")
         .thenApply(json ->
@@ -179,24 +138,6 @@ public final class ServiceCluster implements AutoCloseable {
   public int leader() {
     return Await.first(
         "a leader", NODES, node -> status(node).join().filter(Status::leads).isPresent());
-  }
-
-  /** Makes this fraction of a node's side effect attempts fail. */
-  public void failAttempts(int node, double rate) {
-    if (!send(node, Verb.FAIL_ATTEMPTS, rate).join().equals(Ending.OK.name())) {
-      throw process(node).failure("does not respond");
-    }
-  }
-
-  /** Lets a node finish its calls, and restarts it gracefully. */
-  public void restart(int node) throws IOException, InterruptedException {
-    restarting = node;
-    List.copyOf(pending.values()).forEach(CompletableFuture::join);
-    process(node).stdin().close();
-    process(node).awaitExit();
-    launch(node);
-    awaitServing(node);
-    restarting = 0;
   }
 
   /** Kills a node. Its pending calls end at once, as if their connections were reset. */
@@ -213,21 +154,16 @@ public final class ServiceCluster implements AutoCloseable {
     return disks.get(node - 1);
   }
 
-  public CpuQuota cpu(int node) {
-    return quotas.get(node - 1);
-  }
-
-  public ChildProcess process(int node) {
+  private ChildProcess process(int node) {
     return processes.process(name(node));
   }
 
-  public static String name(int node) {
+  private static String name(int node) {
     return NAMES.get(node - 1);
   }
 
   @Override
   public void close() {
     processes.close();
-    quotas.forEach(CpuQuota::close);
   }
 }

@@ -17,9 +17,7 @@ public final class StepWorkflows {
     /** Assigns a replicated variable, without waiting for the commit. */
     ASSIGN,
     /** Calls a side effect, and waits for its result. */
-    EFFECT,
-    /** Three assignments and a side effect in turn. */
-    MIXED
+    EFFECT
   }
 
   private final SampleOrders values;
@@ -39,7 +37,7 @@ public final class StepWorkflows {
   }
 
   public List<WorkflowType<?, ?>> all() {
-    return List.of(type(Kind.ASSIGN), type(Kind.EFFECT), type(Kind.MIXED), ticker(), sleeper());
+    return List.of(type(Kind.ASSIGN), type(Kind.EFFECT), sleeper());
   }
 
   private int run(WorkflowContext context, Kind kind, int steps) {
@@ -50,39 +48,13 @@ public final class StepWorkflows {
             .sideEffect("e", SampleOrder.class, _ -> values.next())
             .withTimeout(Duration.ofMinutes(1));
     for (int i = 0; i < steps; i++) {
-      boolean assign =
-          switch (kind) {
-            case ASSIGN -> true;
-            case EFFECT -> false;
-            case MIXED -> i % 4 != 3;
-          };
-      if (assign) {
+      if (kind == Kind.ASSIGN) {
         variable.set(values.forStep(context.workflowId(), i));
       } else {
         effect.call();
       }
     }
     return steps;
-  }
-
-  /** Commits the given number of assignments, and then calls side effects forever. */
-  public WorkflowType<Integer, Integer> ticker() {
-    return WorkflowType.of(
-        "ticker",
-        1,
-        Integer.class,
-        Integer.class,
-        (context, history) -> {
-          run(context, Kind.ASSIGN, history);
-          context.commit();
-          Effect<SampleOrder> effect =
-              context
-                  .sideEffect("tick", SampleOrder.class, effectContext -> values.next())
-                  .withTimeout(Duration.ofMinutes(1));
-          while (true) {
-            effect.call();
-          }
-        });
   }
 
   /** Sleeps for the given number of hours. */

@@ -12,28 +12,12 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "BENCHMARK",
     description =
-        "Benchmark complete clusters in this JVM, with production components, loopback TCP, RocksDB and fsync.",
+        "Benchmark complete clusters, with production components, loopback TCP, RocksDB and fsync.",
     footer = {
       "",
       "Results depend on the machine, its disk and other load; compare only results from the same run.",
     },
-    subcommands = {
-      CheckpointsCommand.class,
-      WorkflowsCommand.class,
-      LatencyCommand.class,
-      LimitsCommand.class,
-      FailoverCommand.class,
-      OutagesCommand.class,
-      OwnersCommand.class,
-      WorkersCommand.class,
-      RecoveryCommand.class,
-      MemoryCommand.class,
-      SoakCommand.class,
-      PagesCommand.class,
-      WatchesCommand.class,
-      CompareCommand.class,
-      PartsCommand.class,
-    })
+    subcommands = {CompareCommand.class, MemoryCommand.class, PartsCommand.class})
 public final class BenchCommand implements Runnable {
   @Spec private CommandSpec spec = CommandSpec.create();
 

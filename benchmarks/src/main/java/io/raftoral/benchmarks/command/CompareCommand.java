@@ -35,18 +35,18 @@ import tools.jackson.databind.node.ObjectNode;
       "Run the same load on Raftoral and on other systems, one after the other, each in its own JVM with the same"
           + " flags. A system whose server is not installed is skipped, with instructions for installing it.",
       "",
-      "Assignments: raftoral (the RaftServer API), raftoral-segments, raftoral-remote, raftoral-driver, aeron, sofajraft,"
+      "Assignments: raftoral (the RaftServer API), raftoral-segments, raftoral-remote, aeron, sofajraft,"
           + " sofajraft-batched, ratis, microraft.",
       "Workflow steps: raftoral-assign, raftoral-effect, restate, dbos, temporal (the in-memory test server),"
           + " temporal-server.",
       "Enqueued workflows: raftoral-put, dbos-put. Enqueued and completed: raftoral-queue, dbos-queue.",
       "Transactional steps: raftoral-rows, dbos-rows.",
-      "Five-step workflows: raftoral-five-defaults, raftoral-five-processes, raftoral-five-segments,"
-          + " raftoral-five, raftoral-five-workers, restate-five, dbos-five, temporal-five,"
+      "Five-step workflows: raftoral-five, raftoral-five-every-node, raftoral-five-segments,"
+          + " raftoral-five-workers, restate-five, dbos-five, temporal-five,"
           + " temporal-five-workers.",
-      "Order workflows: raftoral-orders, raftoral-orders-single, raftoral-orders-remote, restate-orders,"
-          + " dbos-orders, dbos-orders-pool.",
-      "With --replicated: raftoral, restate, dbos.",
+      "Order workflows: raftoral-orders, raftoral-orders-every-node, raftoral-orders-single,"
+          + " raftoral-orders-remote, restate-orders, dbos-orders, dbos-orders-pool.",
+      "With --replicated: raftoral, raftoral-every-node, restate, dbos.",
     },
     footer = {
       "",
@@ -55,9 +55,6 @@ import tools.jackson.databind.node.ObjectNode;
       "  ./raftoral bench compare --from figures.jsonl --chart chart.svg",
     })
 final class CompareCommand extends MeasuringCommand {
-  /** The manual's flags for a short warm-up on few cores. */
-  private static final String SMALL_MACHINE_FLAGS = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC";
-
   @Option(
       names = "--only",
       split = ",",
@@ -159,14 +156,6 @@ final class CompareCommand extends MeasuringCommand {
       description = "Heap size of each JVM (default: ${DEFAULT-VALUE}).")
   private String heap = "4g";
 
-  @Option(
-      names = "--durable",
-      arity = "1",
-      defaultValue = "true",
-      description =
-          "false disables fsync in all systems, so acknowledged writes can be lost (default: ${DEFAULT-VALUE}).")
-  private boolean durable;
-
   @Option(names = "--chart", paramLabel = "FILE", description = "Write a chart to FILE, as SVG.")
   private @Nullable Path chart;
 
@@ -225,7 +214,6 @@ final class CompareCommand extends MeasuringCommand {
     if (workflows
         || transactions
         || fiveSteps
-        || !durable
         || valueBytes != 256
         || !outstanding.isEmpty()) {
       throw usage(
@@ -234,7 +222,7 @@ final class CompareCommand extends MeasuringCommand {
     List<SystemSetup> systems = new ArrayList<>(ReplicatedTrial.SYSTEMS);
     systems.removeIf(each -> !only.isEmpty() && !only.contains(each.name()));
     if (systems.size() < only.size()) {
-      throw usage("--only: with --replicated, valid systems are raftoral, restate, dbos");
+      throw usage("--only: with --replicated, valid systems are raftoral, raftoral-every-node, restate, dbos");
     }
     printTitle("Order workflows on three nodes, with a round trip of 2 ms");
     TrialProcess trials = new TrialProcess(root(), heap, List.of());
@@ -243,13 +231,7 @@ final class CompareCommand extends MeasuringCommand {
       for (SystemSetup system : systems) {
         reporter.trialStarted(round, system);
         try {
-          if (prewarmSeconds > 0) {
-            TrialPlan cold = replicatedPlan(ReplicatedTrial.COLD_ONLY);
-            for (String line : trials.runReplicated(system, cold, SMALL_MACHINE_FLAGS)) {
-              print(system.title() + " with " + SMALL_MACHINE_FLAGS + ": " + line);
-            }
-          }
-          for (String line : trials.runReplicated(system, replicatedPlan("" + rate), "")) {
+          for (String line : trials.runReplicated(system, replicatedPlan(system), rate)) {
             Optional<ObjectNode> window = ReplicatedReport.parse(system, line);
             if (window.isPresent()) {
               report.add(window.get());
@@ -266,10 +248,9 @@ final class CompareCommand extends MeasuringCommand {
     }
   }
 
-  private TrialPlan replicatedPlan(String variant) throws IOException {
+  private TrialPlan replicatedPlan(SystemSetup system) throws IOException {
     return new TrialPlan(
-        variant,
-        true,
+        system.variant(),
         freshDirectory().toAbsolutePath(),
         valueBytes,
         5,
@@ -298,8 +279,8 @@ final class CompareCommand extends MeasuringCommand {
             .distinct()
             .collect(Collectors.joining(", "));
     printTitle(
-        "%s with values of %d bytes, rounds: %d, heap %s for each JVM%s"
-            .formatted(titles, valueBytes, rounds, heap, durable ? "" : ", NOTHING synced"));
+        "%s with values of %d bytes, rounds: %d, heap %s for each JVM"
+            .formatted(titles, valueBytes, rounds, heap));
 
     Reporter reporter = new Reporter(systems.size());
     List<String> properties =
@@ -307,7 +288,7 @@ final class CompareCommand extends MeasuringCommand {
             ? List.of()
             : List.of("-D" + Trial.TEMPORAL_PROPERTY + "=" + temporal.toAbsolutePath());
     new Comparison(new TrialProcess(root(), heap, properties), parentDirectory(), reporter)
-        .run(systems, load, durable, rounds);
+        .run(systems, load, rounds);
     return reporter.results;
   }
 

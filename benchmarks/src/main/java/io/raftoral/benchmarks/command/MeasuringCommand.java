@@ -1,6 +1,5 @@
 package io.raftoral.benchmarks.command;
 
-import io.raftoral.benchmarks.load.CpuQuota;
 import io.raftoral.benchmarks.load.Machine;
 import io.raftoral.benchmarks.load.ScratchDirectories;
 import io.raftoral.benchmarks.load.TextTable;
@@ -93,17 +92,6 @@ abstract class MeasuringCommand implements Callable<Integer> {
 
   final ParameterException usage(String problem) {
     return new ParameterException(spec.commandLine(), problem);
-  }
-
-  /** Returns whether this process may set a CPU quota, and prints the reason if not. */
-  final boolean canLimitCpu(double cores) {
-    try (CpuQuota probe = CpuQuota.create()) {
-      probe.limit(cores);
-      return true;
-    } catch (IOException denied) {
-      print("Benchmark skipped: cannot set CPU quotas (" + denied + ").");
-      return false;
-    }
   }
 
   /** Shows the current activity. On a terminal, the next output overwrites it. */

@@ -30,7 +30,8 @@ import picocli.CommandLine.Option;
       "",
       "A workflow is hot while every node keeps its thread. It is at rest (suspended) after ten seconds of a long wait.",
     })
-final class MemoryCommand extends InProcessCommand {
+final class MemoryCommand extends MeasuringCommand {
+  private static final int NODES = 3;
   private static final int VALUE_BYTES = 256;
   private static final int SLEEP_HOURS = 720;
   private static final Duration INDEX_TIMEOUT = Duration.ofMinutes(30);
@@ -75,7 +76,7 @@ final class MemoryCommand extends InProcessCommand {
     checkRange("--ended", ended, 1, 10_000_000);
     checkRange("--steps", steps, 1, 40_000);
     checkRange("--rehearse", warmUpWorkflows, 1, 900_000);
-    printTitle("Open workflows that sleep for a month, " + nodes() + " nodes in one JVM");
+    printTitle("Open workflows that sleep for a month, " + NODES + " nodes in one JVM");
     warmUp();
     for (int each : open) {
       measureSleeping(each);
@@ -133,10 +134,10 @@ final class MemoryCommand extends InProcessCommand {
       heapBytesPerAwakeRun =
           (double) (awakeHeapBytes - suspendedHeapBytes) / Math.max(1, awakeRunCount);
       suspendedMibPerNode =
-          Math.max(0, (double) (suspendedHeapBytes - before) / nodes() / (1 << 20));
+          Math.max(0, (double) (suspendedHeapBytes - before) / NODES / (1 << 20));
     }
     double diskBytesPerRun =
-        (double) ScratchDirectories.bytes(directory) / ((long) nodes() * count);
+        (double) ScratchDirectories.bytes(directory) / ((long) NODES * count);
     progress("open " + count + ": cold start");
     long restartNanos = System.nanoTime();
     long coldStartMs;
@@ -144,11 +145,11 @@ final class MemoryCommand extends InProcessCommand {
     try (EngineCluster cluster = start(directory, workflows)) {
       coldStartMs = (System.nanoTime() - restartNanos) / 1_000_000;
       nodeStartMs =
-          cluster.restart(nodes() > 1 ? cluster.killFollower() : cluster.killActive().node());
+          cluster.restart(cluster.killFollower());
       cluster.kill();
     }
     report(
-        result("memory")
+        new ResultRow("memory")
             .add("open", "open", WHOLE, count)
             .add("hot B each", "hot_heap_bytes_each", WHOLE, heapBytesPerAwakeRun)
             .add("at rest MiB/node", "resting_heap_mib_a_node", TENTHS, suspendedMibPerNode)
@@ -159,7 +160,7 @@ final class MemoryCommand extends InProcessCommand {
   }
 
   private EngineCluster start(Path directory, StepWorkflows workflows) {
-    return EngineCluster.start(nodes(), ELECTION_TIMEOUT, directory, workflows.all());
+    return EngineCluster.start(NODES, directory, _ -> workflows.all(), EngineCluster::tolerateOverload);
   }
 
   /** Runs that have a thread, over all nodes. */
@@ -172,7 +173,7 @@ final class MemoryCommand extends InProcessCommand {
     Path directory = freshDirectory();
     long count = (long) ended * steps;
     int tenth = Math.ceilDiv(ended, 10);
-    ResultRow result = result("disk").field("checkpoints", count).field("value_bytes", VALUE_BYTES);
+    ResultRow result = new ResultRow("disk").field("checkpoints", count).field("value_bytes", VALUE_BYTES);
     long emptyHeap = Footprint.settledHeapBytes();
     double logBytesPerCheckpoint;
     try (EngineCluster cluster = start(directory, workflows)) {
@@ -186,7 +187,7 @@ final class MemoryCommand extends InProcessCommand {
       logBytesPerCheckpoint =
           (double) cluster.measurements(cluster.awaitActive()).log().bytes() / count;
       show(
-          result, "Live heap MiB per node", "heap_mib_per_node", heapMibAbove(emptyHeap) / nodes());
+          result, "Live heap MiB per node", "heap_mib_per_node", heapMibAbove(emptyHeap) / NODES);
     }
     // The graceful shutdown has flushed the state to disk.
     double stateBytes = (double) ScratchDirectories.bytes(directory.resolve("n1").resolve("state"));
@@ -201,11 +202,9 @@ final class MemoryCommand extends InProcessCommand {
     show(result, "State bytes per run", "state_bytes_per_run", stateBytes / ended);
     try (EngineCluster cluster = start(directory, workflows)) {
       measureIndex(cluster, result);
-      if (nodes() >= 3) {
-        // Give the follower unflushed entries to replay.
-        runRange(cluster, workflows, ended, ended + Math.min(tenth, 10_000));
-        measureRecovery(cluster, directory, result);
-      }
+      // Give the follower unflushed entries to replay.
+      runRange(cluster, workflows, ended, ended + Math.min(tenth, 10_000));
+      measureRecovery(cluster, directory, result);
       cluster.kill();
     }
     save(result.field("runs", ended).json());

@@ -41,10 +41,9 @@ public final class Comparison {
       double warmSeconds,
       double seconds,
       List<Integer> outstanding) {
-    private TrialPlan plan(SystemSetup system, boolean durable, Path directory, int concurrency) {
+    private TrialPlan plan(SystemSetup system, Path directory, int concurrency) {
       return new TrialPlan(
           system.variant(),
-          durable && system.durable(),
           directory,
           valueBytes,
           system.operation().steps(),
@@ -59,7 +58,7 @@ public final class Comparison {
   }
 
   /** Runs all rounds. Unavailable systems are skipped, and any other failure ends the run. */
-  public void run(List<SystemSetup> systems, Load load, boolean durable, int rounds)
+  public void run(List<SystemSetup> systems, Load load, int rounds)
       throws IOException, InterruptedException {
     List<SystemSetup> order = new ArrayList<>(systems);
     for (int round = 1; round <= rounds; round++) {
@@ -67,7 +66,7 @@ public final class Comparison {
         listener.trialStarted(round, system);
         try {
           for (int concurrency : load.outstanding()) {
-            runCase(system, load, durable, concurrency);
+            runCase(system, load, concurrency);
           }
         } catch (UnavailableException e) {
           listener.skipped(system, String.valueOf(e.getMessage()));
@@ -82,13 +81,13 @@ public final class Comparison {
    * Uses new processes and an empty directory, so that no case inherits compiled code or a deletion
    * backlog.
    */
-  private void runCase(SystemSetup system, Load load, boolean durable, int concurrency)
+  private void runCase(SystemSetup system, Load load, int concurrency)
       throws IOException, InterruptedException, UnavailableException {
     Path data = ScratchDirectories.create(directory);
     try {
       listener.measured(
           new RoundResult(
-              system, trials.run(system, load.plan(system, durable, data, concurrency))));
+              system, trials.run(system, load.plan(system, data, concurrency))));
     } finally {
       ScratchDirectories.delete(data);
     }

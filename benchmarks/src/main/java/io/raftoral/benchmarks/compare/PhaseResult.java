@@ -15,6 +15,7 @@ record PhaseResult(
     double perSecond,
     double p50Ms,
     double p99Ms,
+    double maxMs,
     double cpuMs,
     double othersCores,
     long retried,
@@ -25,7 +26,7 @@ record PhaseResult(
   /** Encodes the result without a JSON library, because each peer has its own class path. */
   String line() {
     return Stream.<Object>of(
-            phase, perSecond, p50Ms, p99Ms, cpuMs, othersCores, retried, failed, unanswered)
+            phase, perSecond, p50Ms, p99Ms, maxMs, cpuMs, othersCores, retried, failed, unanswered)
         .map(String::valueOf)
         .collect(Collectors.joining("\t", PREFIX, ""));
   }
@@ -34,6 +35,6 @@ record PhaseResult(
     String[] cells = line.split("\t", -1);
     double[] n = Stream.of(cells).skip(2).mapToDouble(Double::parseDouble).toArray();
     return new PhaseResult(
-        cells[1], n[0], n[1], n[2], n[3], n[4], (long) n[5], (long) n[6], (long) n[7]);
+        cells[1], n[0], n[1], n[2], n[3], n[4], n[5], (long) n[6], (long) n[7], (long) n[8]);
   }
 }

@@ -39,8 +39,8 @@ public final class Postgres implements AutoCloseable {
     this.url = url;
   }
 
-  /** Starts a server with an empty database. {@code durable} enables synchronous commits. */
-  public static Postgres start(Path directory, boolean durable)
+  /** Starts a server with an empty database and synchronous commits. */
+  public static Postgres start(Path directory)
       throws IOException, InterruptedException, UnavailableException {
     Path data = directory.resolve("data");
     initialize(data);
@@ -50,7 +50,7 @@ public final class Postgres implements AutoCloseable {
             data,
             "port=" + port,
             "listen_addresses=127.0.0.1",
-            "synchronous_commit=" + (durable ? "on" : "off"));
+            "synchronous_commit=on");
     return launch(directory, "127.0.0.1:" + port, command);
   }
 

@@ -1,6 +1,5 @@
 package io.raftoral.benchmarks.compare;
 
-import io.raftoral.benchmarks.compare.Trial.UnavailableException;
 import io.raftoral.benchmarks.load.AssignmentMap;
 import io.raftoral.benchmarks.load.Assignments;
 import io.raftoral.benchmarks.load.Await;
@@ -46,11 +45,7 @@ final class RaftServerTrial implements Workload {
   private final RaftServer leader;
   private final @Nullable RaftClient client;
 
-  private RaftServerTrial(TrialPlan plan) throws UnavailableException {
-    if (!plan.durable()) {
-      throw new UnavailableException(
-          "RaftServer always syncs its log; use raftoral-driver with --durable false");
-    }
+  private RaftServerTrial(TrialPlan plan) {
     valueBytes = plan.valueBytes();
     boolean remote = plan.variant().equals(REMOTE);
     String peers =

@@ -1,11 +1,10 @@
 package io.raftoral.benchmarks.compare;
 
 import io.raftoral.benchmarks.cluster.EngineCluster;
-import io.raftoral.benchmarks.cluster.MapCluster;
 import io.raftoral.benchmarks.cluster.OrderWorkflow;
-import io.raftoral.benchmarks.cluster.ProcessLoad;
 import io.raftoral.benchmarks.cluster.QueueLoad;
 import io.raftoral.benchmarks.cluster.StepWorkflows;
+import io.raftoral.benchmarks.cluster.StepWorkflows.Kind;
 import io.raftoral.benchmarks.cluster.WorkflowLoad;
 import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.load.SampleOrders;
@@ -17,7 +16,6 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -30,11 +28,11 @@ import java.util.function.Function;
 final class RaftoralTrial {
   private static final int NODES = 3;
 
-  /**
-   * Shorter than the default warm-up, so that the measurement includes the deletion of finished
-   * runs.
-   */
-  private static final Duration RETENTION = Duration.ofSeconds(10);
+  /** For assignments only, which would otherwise fill the disk during a long warm-up. */
+  private static final Duration RETENTION = Duration.ofSeconds(20);
+
+  private static final Consumer<NodeBuilder> DEFAULTS = _ -> {};
+  private static final Consumer<NodeBuilder> EVERY_NODE = node -> node.owners(Owners.EVERY_NODE);
 
   private RaftoralTrial() {}
 
@@ -42,26 +40,18 @@ final class RaftoralTrial {
     Trial.main(arguments, RaftoralTrial::start);
   }
 
-  static Workload start(TrialPlan plan)
-      throws IOException, InterruptedException, Trial.UnavailableException {
-    if (!plan.durable() && !plan.variant().equals("assignments")) {
-      throw new Trial.UnavailableException(
-          "workflow nodes always sync their logs; omit --durable false");
-    }
+  static Workload start(TrialPlan plan) {
     return switch (plan.variant()) {
-      case "assignments" ->
-          MapCluster.start(
-              new MapCluster.Options(NODES, 1, plan.durable(), false, plan.valueBytes()),
-              plan.directory());
-      case "assign-steps" -> workflows(plan, StepWorkflows.Kind.ASSIGN);
-      case "effect-steps" -> workflows(plan, StepWorkflows.Kind.EFFECT);
-      case "service-effects" -> service(plan, effects(plan));
-      case "defaults" -> cluster(plan, effects(plan), _ -> {});
-      case "segments" -> cluster(plan, effects(plan), node -> node.logStore(LogStoreType.SEGMENTS));
-      case "processes" -> new ProcessLoad(plan.directory(), plan.steps(), plan.valueBytes());
-      case "orders" -> orders(plan, NODES, EngineCluster::client);
-      case "orders-single" -> orders(plan, 1, EngineCluster::client);
-      case "orders-remote" -> orders(plan, 1, EngineCluster::connect);
+      case "assign-steps" ->
+          cluster(plan, steps(plan, Kind.ASSIGN), node -> node.retention(RETENTION));
+      case "effects" -> cluster(plan, steps(plan, Kind.EFFECT), DEFAULTS);
+      case Trial.EVERY_NODE -> cluster(plan, steps(plan, Kind.EFFECT), EVERY_NODE);
+      case "segments" ->
+          cluster(plan, steps(plan, Kind.EFFECT), node -> node.logStore(LogStoreType.SEGMENTS));
+      case "orders" -> orders(plan, NODES, DEFAULTS, EngineCluster::client);
+      case "orders-every-node" -> orders(plan, NODES, EVERY_NODE, EngineCluster::client);
+      case "orders-single" -> orders(plan, 1, DEFAULTS, EngineCluster::client);
+      case "orders-remote" -> orders(plan, 1, DEFAULTS, EngineCluster::connect);
       case Trial.WORKERS -> withWorker(plan);
       case Trial.INTO_QUEUE -> queue(plan, false);
       case Trial.THROUGH_QUEUE -> queue(plan, true);
@@ -69,33 +59,18 @@ final class RaftoralTrial {
     };
   }
 
-  private static WorkflowType<Integer, Integer> effects(TrialPlan plan) {
-    return new StepWorkflows(plan.valueBytes()).type(StepWorkflows.Kind.EFFECT);
-  }
-
-  /** Finished runs are deleted, because a long warm-up would otherwise fill the disk. */
-  private static WorkflowLoad workflows(TrialPlan plan, StepWorkflows.Kind kind) {
-    return new WorkflowLoad(NODES, plan.directory(), kind, plan.steps(), plan.valueBytes(), false);
-  }
-
-  /** Starts a cluster that is configured like a production service. */
-  private static WorkflowLoad service(TrialPlan plan, WorkflowType<Integer, Integer> type) {
-    return cluster(plan, type, RaftoralTrial::configureService);
-  }
-
-  private static void configureService(NodeBuilder node) {
-    node.owners(Owners.EVERY_NODE).retention(RETENTION);
+  private static WorkflowType<Integer, Integer> steps(TrialPlan plan, Kind kind) {
+    return new StepWorkflows(plan.valueBytes()).type(kind);
   }
 
   private static Workload orders(
-      TrialPlan plan, int nodes, Function<EngineCluster, RaftoralClient> connect) {
+      TrialPlan plan, int nodes, Consumer<NodeBuilder> settings, Function<EngineCluster, RaftoralClient> connect) {
     EngineCluster cluster =
         EngineCluster.start(
             nodes,
-            EngineCluster.ELECTION_TIMEOUT,
             plan.directory(),
             _ -> List.of(WorkflowType.of(OrderWorkflow.class)),
-            RaftoralTrial::configureService);
+            settings);
     RaftoralClient client = connect.apply(cluster);
     return new OrderLoad(
         plan,
@@ -124,7 +99,7 @@ final class RaftoralTrial {
               }
               return steps;
             });
-    WorkflowLoad workflows = service(plan, type);
+    WorkflowLoad workflows = cluster(plan, type, DEFAULTS);
     RaftoralClient client = workflows.connect();
     SampleOrders values = new SampleOrders(plan.valueBytes());
     client

@@ -4,20 +4,20 @@ import io.raftoral.benchmarks.cluster.ServiceCluster;
 import io.raftoral.benchmarks.cluster.ServiceCluster.Ending;
 import io.raftoral.benchmarks.load.InjectedDelay;
 
-/** Three processes in the README's configuration, each calling its embedded client. */
+/** Three processes that each call their embedded client, with no options but the variant's. */
 record ReplicatedRaftoral(ServiceCluster cluster) implements ReplicatedSystem {
   public static void main(String[] arguments) {
+    boolean everyNode = TrialPlan.parse(arguments).variant().equals(Trial.EVERY_NODE);
     ReplicatedTrial.main(
         arguments,
         (directory, network) ->
-            new ReplicatedRaftoral(
-                new ServiceCluster(directory, ServiceCluster.Kind.AVOIDING, network)));
+            new ReplicatedRaftoral(new ServiceCluster(directory, everyNode, network)));
   }
 
   @Override
   public Ending order(int node, long number) {
     // The cluster has used positive numbers for its own first orders.
-    return cluster.call(node, -number).join().ending();
+    return cluster.call(node, -number);
   }
 
   @Override

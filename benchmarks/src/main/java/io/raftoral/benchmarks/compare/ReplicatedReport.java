@@ -52,13 +52,13 @@ public final class ReplicatedReport {
     return phases.isEmpty();
   }
 
-  /** Returns the lines of the table. Its counts are those of the worst window. */
+  /** Returns the lines of the table. Its maxima and counts are those of the worst window. */
   public List<String> table() {
-    String format = "%-18s %-8s %19s %21s %21s %7s %6s %10s";
+    String format = "%-18s %-19s %19s %21s %21s %7s %7s %6s %10s";
     List<String> lines = new ArrayList<>();
     lines.add(
         format.formatted(
-            "phase", "system", "orders/s", "p50 ms", "p99 ms", "retried", "failed", "unanswered"));
+            "phase", "system", "orders/s", "p50 ms", "p99 ms", "max ms", "retried", "failed", "unanswered"));
     phases.forEach((phase, systems) ->
         systems.forEach((system, windows) -> {
           List<Object> cells = new ArrayList<>(List.of(phase, system));
@@ -68,7 +68,7 @@ public final class ReplicatedReport {
                 "%,.0f".formatted(bar.value())
                     + (windows.size() > 1 ? " (" + bar.note() + ")" : ""));
           }
-          for (String field : List.of("retried", "failed", "unanswered")) {
+          for (String field : List.of("maxMs", "retried", "failed", "unanswered")) {
             cells.add((long) bar(system, windows, field).high());
           }
           lines.add(format.formatted(cells.toArray()));
@@ -106,6 +106,6 @@ public final class ReplicatedReport {
     double median = (sorted[last / 2] + sorted[(last + 1) / 2]) / 2;
     String range = "%,.0f–%,.0f".formatted(sorted[0], sorted[last]);
     return new BarChart.Bar(
-        system, range, median, sorted[0], sorted[last], system.equals("Raftoral"), false);
+        system, range, median, sorted[0], sorted[last], system.startsWith("Raftoral"), false);
   }
 }

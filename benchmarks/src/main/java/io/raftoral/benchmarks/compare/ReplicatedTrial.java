@@ -19,19 +19,19 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * Measures a {@link ReplicatedSystem}: throughput in a closed loop, then latency in an open loop,
- * with and without faults. Runs on the router of its parent's network. The plan's variant is the
- * open loop's rate, or {@link #COLD_ONLY}.
+ * with and without faults. Runs on the router of its parent's network.
  */
 public final class ReplicatedTrial implements Workload {
-  /** The three systems. */
+  /** The systems. Only Raftoral has a second configuration. */
   public static final List<SystemSetup> SYSTEMS =
       List.of(
-          setup("Raftoral", "compare.ReplicatedRaftoral"),
-          setup("Restate", "peers.restate.ReplicatedRestate"),
-          setup("DBOS", "peers.dbos.ReplicatedDbos"));
+          setup("Raftoral", "", "compare.ReplicatedRaftoral"),
+          setup("Raftoral EVERY_NODE", Trial.EVERY_NODE, "compare.ReplicatedRaftoral"),
+          setup("Restate", "", "peers.restate.ReplicatedRestate"),
+          setup("DBOS", "", "peers.dbos.ReplicatedDbos"));
 
-  /** The variant that measures only the throughput directly after startup. */
-  public static final String COLD_ONLY = "cold";
+  /** The system property with the orders per second of the open loop. */
+  static final String RATE_PROPERTY = "raftoral.bench.rate";
 
   static final String CLOSED_LOOP = " callers";
   private static final int ONE_WAY_MS = 1;
@@ -50,12 +50,12 @@ public final class ReplicatedTrial implements Workload {
     this.system = system;
   }
 
-  private static SystemSetup setup(String title, String mainClass) {
+  private static SystemSetup setup(String title, String variant, String mainClass) {
     return new SystemSetup(
-        title.toLowerCase(Locale.ROOT),
+        title.toLowerCase(Locale.ROOT).replaceAll("[ _]", "-"),
         title,
         ComparedOperation.ORDERS,
-        "",
+        variant,
         true,
         "io.raftoral.benchmarks." + mainClass,
         "3 nodes, synced");
@@ -70,15 +70,9 @@ public final class ReplicatedTrial implements Workload {
       network.delayLinks(1, ONE_WAY_MS, plan.directory());
       network.delayLinks(2, ONE_WAY_MS, plan.directory());
       try (var trial = new ReplicatedTrial(factory.start(plan.directory(), network))) {
-        if (plan.variant().equals(COLD_ONLY)) {
-          trial.awaitHealthy();
-          double perSecond = trial.run(plan.outstanding(), 0, plan.prewarmSeconds()).perSecond();
-          System.out.printf(Locale.ROOT, "%.0f orders/s when cold%n", perSecond);
-          return plan;
-        }
         trial.measureThroughput(plan);
         trial.measureLatency(
-            Integer.parseInt(plan.variant()), Duration.ofSeconds((long) plan.seconds()));
+            Integer.getInteger(RATE_PROPERTY), Duration.ofSeconds((long) plan.seconds()));
       }
       return plan;
     });
@@ -110,6 +104,7 @@ public final class ReplicatedTrial implements Workload {
                 count / usage.seconds(),
                 outcome.micros(50) / 1e3,
                 outcome.micros(99) / 1e3,
+                outcome.micros(100) / 1e3,
                 usage.cpuMicrosPer(count) / 1e3,
                 usage.othersCores(),
                 retried.get(),
@@ -181,6 +176,7 @@ public final class ReplicatedTrial implements Workload {
         samples.size() * 1e9 / length.toNanos(),
         OpenLoop.percentileMs(samples, 50),
         OpenLoop.percentileMs(samples, 99),
+        OpenLoop.percentileMs(samples, 100),
         usage.cpuMicrosPer(samples.size()) / 1e3,
         usage.othersCores(),
         retried.get(),

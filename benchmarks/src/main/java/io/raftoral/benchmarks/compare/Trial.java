@@ -25,6 +25,9 @@ public final class Trial {
   /** The variant whose steps are dispatched to workers through the server. */
   public static final String WORKERS = "workers";
 
+  /** The variant with {@code Owners.EVERY_NODE}, which is not the default. */
+  static final String EVERY_NODE = "every-node";
+
   /** The number of steps that a worker may run concurrently, in every system. */
   public static final int WORKER_CONCURRENCY = 256;
 

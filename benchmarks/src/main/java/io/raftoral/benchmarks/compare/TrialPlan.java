@@ -8,7 +8,6 @@ import java.util.List;
  * The parameters of a trial, which are passed to its JVM as arguments.
  *
  * @param variant the system's configuration, or empty if it has only one
- * @param durable whether acknowledged operations must survive a power failure
  * @param directory a new data directory, which the parent process deletes
  * @param steps the number of steps per workflow
  * @param countsSteps whether throughput is reported per step instead of per complete operation
@@ -20,7 +19,6 @@ import java.util.List;
  */
 public record TrialPlan(
     String variant,
-    boolean durable,
     Path directory,
     int valueBytes,
     int steps,
@@ -30,7 +28,7 @@ public record TrialPlan(
     double warmSeconds,
     double seconds,
     int outstanding) {
-  private static final int FIELDS = 11;
+  private static final int FIELDS = 10;
 
   /** Returns the throughput in the unit that this plan reports. */
   double perSecond(ClosedLoop.Outcome outcome) {
@@ -40,7 +38,6 @@ public record TrialPlan(
   List<String> arguments() {
     return List.of(
         variant,
-        String.valueOf(durable),
         directory.toString(),
         String.valueOf(valueBytes),
         String.valueOf(steps),
@@ -63,15 +60,14 @@ public record TrialPlan(
     }
     return new TrialPlan(
         arguments[0],
-        Boolean.parseBoolean(arguments[1]),
-        Path.of(arguments[2]),
+        Path.of(arguments[1]),
+        Integer.parseInt(arguments[2]),
         Integer.parseInt(arguments[3]),
-        Integer.parseInt(arguments[4]),
-        Boolean.parseBoolean(arguments[5]),
+        Boolean.parseBoolean(arguments[4]),
+        Double.parseDouble(arguments[5]),
         Double.parseDouble(arguments[6]),
         Double.parseDouble(arguments[7]),
         Double.parseDouble(arguments[8]),
-        Double.parseDouble(arguments[9]),
-        Integer.parseInt(arguments[10]));
+        Integer.parseInt(arguments[9]));
   }
 }

@@ -55,33 +55,32 @@ public final class TrialProcess {
         Math.max(plan.prewarmSeconds(), plan.maxWarmSeconds())
             + plan.warmSeconds()
             + plan.seconds();
-    List<String> output = output(system, plan, List.of(), loadSeconds);
+    List<String> output = output(system, plan, List.of(), List.of(), loadSeconds);
     return Figures.parse(output.stream().filter(Figures::isLine).findFirst().orElseThrow());
   }
 
   /**
    * Runs a {@link ReplicatedTrial} in a new network, and returns the lines that it printed.
    *
-   * @param jvmFlags flags for the trial's JVM and for those that it starts; empty for none
+   * @param rate the orders per second while latency is measured
    */
-  public List<String> runReplicated(SystemSetup system, TrialPlan plan, String jvmFlags)
+  public List<String> runReplicated(SystemSetup system, TrialPlan plan, int rate)
       throws IOException, InterruptedException, UnavailableException {
     try (PrivateNetwork network = PrivateNetwork.of(ReplicatedSystem.NODES.size())) {
-      List<String> launcher = new ArrayList<>(network.routerLauncher());
-      if (!jvmFlags.isEmpty()) {
-        launcher.addAll(List.of("env", "JDK_JAVA_OPTIONS=" + jvmFlags));
-      }
-      return output(system, plan, launcher, ReplicatedTrial.maxSeconds(plan));
+      List<String> flags = List.of("-D" + ReplicatedTrial.RATE_PROPERTY + "=" + rate);
+      return output(
+          system, plan, network.routerLauncher(), flags, ReplicatedTrial.maxSeconds(plan));
     }
   }
 
   private List<String> output(
-      SystemSetup system, TrialPlan plan, List<String> launcher, double loadSeconds)
+      SystemSetup system, TrialPlan plan, List<String> launcher, List<String> extraFlags, double loadSeconds)
       throws IOException, InterruptedException, UnavailableException {
     List<String> flags = new ArrayList<>(FLAGS);
     flags.addAll(
         List.of("-Xms" + heap, "-Xmx" + heap, "-XX:+AlwaysPreTouch", "-Draftoral.root=" + root));
     flags.addAll(properties);
+    flags.addAll(extraFlags);
     List<String> command = new ArrayList<>(launcher);
     command.addAll(
         ChildJvm.command(flags, classPath(system), system.mainClass(), plan.arguments()));

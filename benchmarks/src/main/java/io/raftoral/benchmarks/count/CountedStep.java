@@ -18,8 +18,6 @@ public enum CountedStep {
   LONE_ORDER(1),
   /** The same on the plain API, with two assignments after each effect and no signal handler. */
   LONE_PLAIN_ORDER(1),
-  /** A value is assigned in a map on every node, without the workflow engine. */
-  RAW_ENTRY(1),
   /** A whole run of the headline workflow, on a simulated cluster with slow commits. */
   SLOW_ORDER(1);
 

@@ -56,10 +56,9 @@ final class CountedWorkflows implements AutoCloseable {
     cluster =
         EngineCluster.start(
             NODES,
-            ELECTION_TIMEOUT,
             directory,
             active -> List.of(type(active)),
-            node -> node.register(OrderWorkflow.class).register(PLAIN_ORDER));
+            node -> node.electionTimeout(ELECTION_TIMEOUT).register(OrderWorkflow.class).register(PLAIN_ORDER));
   }
 
   private WorkflowType<Work, Integer> type(BooleanSupplier active) {
@@ -95,7 +94,7 @@ final class CountedWorkflows implements AutoCloseable {
             receivedSignals.release();
           }
         }
-        case LONE_ORDER, LONE_PLAIN_ORDER, RAW_ENTRY, SLOW_ORDER ->
+        case LONE_ORDER, LONE_PLAIN_ORDER, SLOW_ORDER ->
             throw new IllegalArgumentException("this workflow makes no " + work.step());
       }
     }

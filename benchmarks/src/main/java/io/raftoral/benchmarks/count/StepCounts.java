@@ -1,10 +1,8 @@
 package io.raftoral.benchmarks.count;
 
-import io.raftoral.benchmarks.cluster.MapCluster;
 import io.raftoral.benchmarks.count.CountedWorkflows.Work;
 import io.raftoral.benchmarks.count.Meter.Traffic;
 import io.raftoral.benchmarks.load.ScratchDirectories;
-import io.raftoral.storage.LogLayout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,9 +27,6 @@ public final class StepCounts {
    */
   static final Duration PAUSE = Duration.ofMillis(10);
 
-  /** A long Raft tick interval, so that the nodes are idle between steps. */
-  private static final Duration SLOW_TICK = Duration.ofMillis(50);
-
   private static final int VALUE_BYTES = 256;
   private static final int LARGE_VALUE_BYTES = VALUE_BYTES + 4096;
 
@@ -55,7 +50,7 @@ public final class StepCounts {
         workflows.runSteps(new Work(CountedStep.LONE_ASSIGNMENT, STEPS, VALUE_BYTES));
         Map<Cost, Double> idle = Meter.idle(workflows::traffic);
         for (CountedStep step : CountedStep.values()) {
-          if (step != CountedStep.RAW_ENTRY && step != CountedStep.SLOW_ORDER) {
+          if (step != CountedStep.SLOW_ORDER) {
             perStep.put(
                 step,
                 count(
@@ -65,33 +60,12 @@ public final class StepCounts {
           }
         }
       }
-      perStep.put(CountedStep.RAW_ENTRY, countRaw(directory));
     } finally {
       ScratchDirectories.delete(directory);
     }
     perStep.put(
         CountedStep.SLOW_ORDER, Map.of(Cost.FRAMES, SlowCluster.framesPerOrder(VALUE_BYTES)));
     new Counts(perStep).lines().forEach(System.out::println);
-  }
-
-  private static Map<Cost, Double> countRaw(Path directory)
-      throws IOException, InterruptedException {
-    MapCluster.Options options =
-        new MapCluster.Options(3, 1, true, false, VALUE_BYTES, LogLayout.SEGMENTS, SLOW_TICK);
-    try (MapCluster nodes = MapCluster.start(options, directory.resolve("raw"))) {
-      Steps steps =
-          bytes -> {
-            nodes.assign(STEPS, bytes, PAUSE);
-            return STEPS;
-          };
-      Supplier<Traffic> traffic = () -> traffic(nodes.counters());
-      return count(steps, traffic, Meter.idle(traffic));
-    }
-  }
-
-  private static Traffic traffic(MapCluster.Counters counters) {
-    return new Traffic(
-        0, counters.syncs(), counters.logBytes(), counters.frames(), counters.sentBytes());
   }
 
   private static Map<Cost, Double> count(

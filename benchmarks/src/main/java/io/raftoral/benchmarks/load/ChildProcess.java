@@ -95,10 +95,6 @@ public final class ChildProcess implements AutoCloseable {
     return process.pid();
   }
 
-  public double cpuSeconds() {
-    return process.info().totalCpuDuration().orElse(Duration.ZERO).toNanos() / 1e9;
-  }
-
   public BufferedWriter stdin() {
     return process.outputWriter(StandardCharsets.UTF_8);
   }

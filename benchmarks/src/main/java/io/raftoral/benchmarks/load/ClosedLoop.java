@@ -1,13 +1,11 @@
 package io.raftoral.benchmarks.load;
 
-import java.util.Arrays;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
@@ -15,11 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A closed-loop load generator: it keeps a fixed number of operations in flight. One thread starts
- * them, and any thread may report their completion.
- *
- * <p>A slow operation delays only its own slot, as with real clients. With {@link #pace},
- * operations start at a fixed rate instead, and latency is measured from the scheduled start, which
- * avoids coordinated omission.
+ * them, and any thread may report their completion. A slow operation delays only its own slot.
  */
 public final class ClosedLoop {
   /** Higher latencies are recorded as this value. */
@@ -48,7 +42,6 @@ public final class ClosedLoop {
   private final Histogram latencies = new ConcurrentHistogram(MAX_LATENCY_NANOS, 3);
   private final Pauses pauses = new Pauses();
   private LongSupplier steps = () -> 0;
-  private long intervalNanos;
   private boolean withoutDraining;
   private volatile boolean recording;
   private long nextNumber;
@@ -129,15 +122,6 @@ public final class ClosedLoop {
     return this;
   }
 
-  /** Starts operations at a fixed rate, as long as slots are free. */
-  public ClosedLoop pace(double perSecond) {
-    if (perSecond <= 0) {
-      throw new IllegalArgumentException("a pace must be positive, but is " + perSecond);
-    }
-    intervalNanos = Math.max(1, (long) (1e9 / perSecond));
-    return this;
-  }
-
   /** Does not wait for in-flight operations at the end. The system must then be discarded. */
   public ClosedLoop withoutDraining() {
     withoutDraining = true;
@@ -153,16 +137,12 @@ public final class ClosedLoop {
     long start = System.nanoTime();
     long measureAt = start + (long) (warmSeconds * 1e9);
     long endAt = measureAt + (long) (seconds * 1e9);
-    long dueNanos = start;
     Counters before = null;
     long lastProgress = start;
     long lastCompleted = -1;
     while (true) {
       boolean slotAcquired = slots.tryAcquire(POLL_MS, TimeUnit.MILLISECONDS);
       long now = System.nanoTime();
-      if (slotAcquired && intervalNanos > 0) {
-        now = awaitDue(dueNanos, now);
-      }
       if (before == null && now >= measureAt) {
         before = counters();
         pauses.begin(System.nanoTime());
@@ -190,8 +170,7 @@ public final class ClosedLoop {
         continue;
       }
       long number = nextNumber++;
-      startNanos[slot(number)] = intervalNanos > 0 ? dueNanos : now;
-      dueNanos += intervalNanos;
+      startNanos[slot(number)] = now;
       target.begin(number, this);
     }
     Outcome outcome = outcome(before == null ? counters() : before);
@@ -229,15 +208,6 @@ public final class ClosedLoop {
         pauses.longestNanos(),
         pauses.stalls(),
         now.usage().since(before.usage()));
-  }
-
-  private static long awaitDue(long dueNanos, long now) {
-    long at = now;
-    while (at < dueNanos) {
-      LockSupport.parkNanos(dueNanos - at);
-      at = System.nanoTime();
-    }
-    return at;
   }
 
   private void checkFailure() {
@@ -278,13 +248,6 @@ public final class ClosedLoop {
     }
     completed.addAndGet(numbers.length);
     slots.release(numbers.length);
-  }
-
-  /** Reports the first {@code count} operations in a reusable array. */
-  public void completed(long[] numbers, int count) {
-    if (count > 0) {
-      completed(count == numbers.length ? numbers : Arrays.copyOf(numbers, count));
-    }
   }
 
   /** Reports a rejected operation, which frees its slot without counting as completed. */

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Simulates hosts with Linux network namespaces, connected by a router that can drop or delay
+ * Simulates hosts with Linux network namespaces, connected by a router that can delay
  * packets.
  */
 public final class PrivateNetwork implements AutoCloseable {
@@ -100,20 +100,6 @@ public final class PrivateNetwork implements AutoCloseable {
     List<String> all = new ArrayList<>(List.of("ip", "netns", "exec", prefix + host));
     all.addAll(command);
     return all;
-  }
-
-  /** Starts or stops dropping the packets from one host to another. */
-  public void dropPackets(int from, int to, boolean drop) throws IOException {
-    ip(
-        "-n",
-        prefix + 0,
-        "rule",
-        drop ? "add" : "delete",
-        "from",
-        address(from),
-        "to",
-        address(to),
-        "blackhole");
   }
 
   /**

@@ -123,8 +123,4 @@ public record Usage(
   public double cpuMicrosPer(long operations) {
     return operations == 0 ? 0 : cpuNanos / 1e3 / operations;
   }
-
-  public double allocatedBytesPer(long operations) {
-    return operations == 0 ? 0 : (double) allocatedBytes / operations;
-  }
 }

@@ -10,11 +10,4 @@ public interface Workload extends AutoCloseable {
 
   @Override
   void close() throws IOException;
-
-  /** A workload that also supports a fixed arrival rate. */
-  interface Paced extends Workload {
-    /** Measures at a fixed arrival rate, with at most {@code outstanding} operations in flight. */
-    ClosedLoop.Outcome runPaced(int outstanding, double perSecond, double seconds)
-        throws InterruptedException;
-  }
 }

@@ -16,12 +16,12 @@ class OrderLoadTest {
   @TempDir private Path directory;
 
   private TrialPlan plan(String variant) {
-    return new TrialPlan(variant, true, directory, 256, 5, false, 0, 0, 0, 1, 2);
+    return new TrialPlan(variant, directory, 256, 5, false, 0, 0, 0, 1, 2);
   }
 
   /** Closing the load checks the result and status of one more run. */
   @ParameterizedTest
-  @ValueSource(strings = {"raftoral-orders", "raftoral-orders-single", "raftoral-orders-remote"})
+  @ValueSource(strings = {"raftoral-orders", "raftoral-orders-every-node", "raftoral-orders-single", "raftoral-orders-remote"})
   void orderWorkflowHasTheResultAndStatusThatPeersMustHave(String system) throws Exception {
     try (Workload load = RaftoralTrial.start(plan(SystemSetup.named(system).variant()))) {
       assertThat(load.run(2, 0, 0.2).refused()).isZero();

@@ -51,12 +51,12 @@ class ReplicatedTrialTest {
   void reportShowsMediansRangesAndTheWorstCounts() {
     ReplicatedReport report = new ReplicatedReport();
     for (int p99 : List.of(70, 900, 50)) {
-      String line = new PhaseResult("healthy", 20, 30, p99, 5, 0, p99 / 100, 2, 3).line();
+      String line = new PhaseResult("healthy", 20, 30, p99, p99 + 1, 5, 0, p99 / 100, 2, 3).line();
       report.add(ReplicatedReport.parse(ReplicatedTrial.SYSTEMS.getLast(), line).orElseThrow());
     }
 
     assertThat(report.table().getLast())
-        .isEqualToNormalizingWhitespace("healthy DBOS 20 (20–20) 30 (30–30) 70 (50–900) 9 2 3");
+        .isEqualToNormalizingWhitespace("healthy DBOS 20 (20–20) 30 (30–30) 70 (50–900) 901 9 2 3");
     assertThat(report.chart()).contains("p99 in ms, healthy", ">70<");
   }
 

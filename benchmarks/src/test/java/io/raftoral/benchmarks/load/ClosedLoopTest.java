@@ -6,9 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 
@@ -70,34 +68,6 @@ class ClosedLoopTest {
             .run(0, 0.05);
     assertThat(outcome.operations()).isZero();
     assertThat(outcome.longestPauseNanos()).isPositive();
-  }
-
-  @Test
-  void aPacedLoopDoesNotExceedItsRate() throws InterruptedException {
-    ClosedLoop.Outcome outcome =
-        new ClosedLoop(8, (number, loop) -> loop.completed(number)).pace(200).run(0, 0.5);
-    assertThat(outcome.operations()).isLessThanOrEqualTo(101);
-  }
-
-  @Test
-  void aStallIncreasesTheLatencyOfEveryDelayedOperation() throws InterruptedException {
-    ClosedLoop.Outcome outcome =
-        new ClosedLoop(
-                1,
-                (number, loop) -> {
-                  if (number == 0) {
-                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200));
-                  }
-                  loop.completed(number);
-                })
-            .pace(1_000)
-            .run(0, 1);
-    // Operations scheduled in the first half of the stall are at least 100 ms late.
-    assertThat(
-            outcome
-                .latencies()
-                .getCountBetweenValues(TimeUnit.MILLISECONDS.toNanos(100), Long.MAX_VALUE))
-        .isGreaterThan(50);
   }
 
   @Test

@@ -1,6 +1,5 @@
 package io.raftoral.cli.process;
 
-import io.raftoral.benchmarks.cluster.NodeArguments;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.RaftoralException;

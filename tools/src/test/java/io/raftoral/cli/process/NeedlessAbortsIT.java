@@ -3,7 +3,6 @@ package io.raftoral.cli.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftoral.benchmarks.cluster.NodeArguments;
 import io.raftoral.benchmarks.load.ChildJvm;
 import io.raftoral.benchmarks.load.ChildProcess;
 import io.raftoral.workflow.ClientOptions;

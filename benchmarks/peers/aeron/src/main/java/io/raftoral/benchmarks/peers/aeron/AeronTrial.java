@@ -32,7 +32,7 @@ public final class AeronTrial implements Workload {
     valueBytes = plan.valueBytes();
     Layout layout = new Layout(MEMBERS, plan.directory());
     for (int id = 0; id < MEMBERS; id++) {
-      resources.addFirst(new Member(id, layout, plan.durable()));
+      resources.addFirst(new Member(id, layout));
     }
     MediaDriver driver =
         MediaDriver.launch(

@@ -27,12 +27,12 @@ final class Member implements AutoCloseable {
   private final ClusteredServiceContainer service;
 
   /**
-   * Starts the member. If {@code durable} is set, the archive's recording is forced to disk before
+   * Starts the member. The archive's recording is forced to disk before
    * a position in it is acknowledged.
    */
-  Member(int id, Layout layout, boolean durable) {
+  Member(int id, Layout layout) {
     String media = layout.mediaDirectory("member-" + id);
-    int fileSyncLevel = durable ? 1 : 0;
+    int fileSyncLevel = 1;
     ErrorHandler errors = problem -> System.err.println("member " + id + ": " + problem);
     MediaDriver.Context driverContext =
         new MediaDriver.Context()

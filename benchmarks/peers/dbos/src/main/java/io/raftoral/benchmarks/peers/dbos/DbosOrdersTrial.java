@@ -58,7 +58,7 @@ public final class DbosOrdersTrial {
   }
 
   private static Workload start(TrialPlan plan) throws Exception {
-    Postgres postgres = Postgres.start(plan.directory(), plan.durable());
+    Postgres postgres = Postgres.start(plan.directory());
     DBOSConfig config = DbosTrial.config(postgres);
     if (!plan.variant().isEmpty()) {
       config = config.withDataSource(pool(postgres.url(), Integer.parseInt(plan.variant())));

@@ -31,7 +31,7 @@ public final class DbosQueueTrial implements Workload {
 
   private DbosQueueTrial(TrialPlan plan) throws Exception {
     awaitResults = plan.variant().equals(Trial.THROUGH_QUEUE);
-    postgres = Postgres.start(plan.directory(), plan.durable());
+    postgres = Postgres.start(plan.directory());
     dbos = new DBOS(DbosTrial.config(postgres));
     Queue baseQueue = new Queue("bench");
     // The enqueue-only variant effectively disables polling.

@@ -30,7 +30,7 @@ public final class DbosRowsTrial implements Workload {
   private long runs;
 
   private DbosRowsTrial(TrialPlan plan) throws Exception {
-    postgres = Postgres.start(plan.directory(), plan.durable());
+    postgres = Postgres.start(plan.directory());
     pool.setJdbcUrl(postgres.url());
     pool.setUsername(Postgres.USER);
     pool.setMaximumPoolSize(Postgres.POOL_SIZE);

@@ -24,7 +24,7 @@ public final class DbosTrial implements Workload {
   private final ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor();
 
   private DbosTrial(TrialPlan plan) throws Exception {
-    postgres = Postgres.start(plan.directory(), plan.durable());
+    postgres = Postgres.start(plan.directory());
     dbos = new DBOS(config(postgres));
     workflow = new StepsWorkflow(dbos, new SampleOrders(plan.valueBytes()));
     steps = dbos.registerProxy(Steps.class, workflow);

@@ -60,7 +60,7 @@ public final class RatisTrial implements Workload {
           RaftServer.newBuilder()
               .setServerId(peer.getId())
               .setGroup(group)
-              .setProperties(properties(peer, plan.directory(), plan.durable()))
+              .setProperties(properties(peer, plan.directory()))
               .setStateMachine(new MapMachine())
               .build();
       server.start();
@@ -69,7 +69,7 @@ public final class RatisTrial implements Workload {
     leader = Await.first("a leader", servers, this::leads);
   }
 
-  private static RaftProperties properties(RaftPeer peer, Path directory, boolean durable) {
+  private static RaftProperties properties(RaftPeer peer, Path directory) {
     RaftProperties properties = new RaftProperties();
     RaftConfigKeys.Rpc.setType(properties, SupportedRpcType.GRPC);
     GrpcConfigKeys.Server.setHost(properties, "127.0.0.1");
@@ -77,7 +77,6 @@ public final class RatisTrial implements Workload {
         properties, NetUtils.createSocketAddr(peer.getAddress()).getPort());
     RaftServerConfigKeys.setStorageDir(
         properties, List.of(directory.resolve(peer.getId().toString()).toFile()));
-    RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, !durable);
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, ELECTION_TIMEOUT);
     RaftServerConfigKeys.Rpc.setTimeoutMax(properties, ELECTION_TIMEOUT.multiply(2));
     return properties;

@@ -57,7 +57,7 @@ public final class RestateOrdersTrial {
   }
 
   private static Workload start(TrialPlan plan) throws Exception {
-    RestateServer server = RestateServer.start(plan.directory(), plan.durable());
+    RestateServer server = RestateServer.start(plan.directory());
     server.deploy(service());
     return new OrderLoad(
         plan,

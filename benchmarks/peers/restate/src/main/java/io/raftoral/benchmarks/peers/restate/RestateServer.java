@@ -43,7 +43,7 @@ final class RestateServer implements AutoCloseable {
     this.admin = admin;
   }
 
-  static RestateServer start(Path directory, boolean durable)
+  static RestateServer start(Path directory)
       throws IOException, UnavailableException {
     String node = "127.0.0.1:" + FreePorts.next();
     String ingress = "127.0.0.1:" + FreePorts.next();
@@ -76,9 +76,6 @@ final class RestateServer implements AutoCloseable {
                 "RESTATE_LOG_FILTER",
                 "warn"));
     builder.environment().put("RESTATE_ADVERTISED_HOST", "127.0.0.1");
-    if (!durable) {
-      builder.environment().put("RESTATE_BIFROST__LOCAL__ROCKSDB_DISABLE_WAL_FSYNC", "true");
-    }
     return new RestateServer(ChildProcess.start("restate", directory, builder), ingress, admin);
   }
 

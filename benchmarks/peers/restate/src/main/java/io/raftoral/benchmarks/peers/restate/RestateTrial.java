@@ -30,7 +30,7 @@ public final class RestateTrial implements Workload {
 
   private RestateTrial(TrialPlan plan) throws Exception {
     steps = plan.steps();
-    server = RestateServer.start(plan.directory(), plan.durable());
+    server = RestateServer.start(plan.directory());
     server.deploy(service(plan));
   }
 

@@ -71,7 +71,7 @@ public final class SofaJRaftTrial implements Workload {
           new RaftGroupService(
               "bench",
               member,
-              options(machine, members, directory, plan.durable()),
+              options(machine, members, directory),
               rpcServer(member));
       services.add(service);
       nodes.add(service.start());
@@ -89,9 +89,9 @@ public final class SofaJRaftTrial implements Workload {
   }
 
   private static NodeOptions options(
-      MapMachine machine, Configuration members, Path directory, boolean durable) {
+      MapMachine machine, Configuration members, Path directory) {
     RaftOptions raft = new RaftOptions();
-    raft.setSync(durable);
+    raft.setSync(true);
     NodeOptions options = new NodeOptions();
     options.setRaftOptions(raft);
     options.setElectionTimeoutMs(ELECTION_TIMEOUT_MS);

@@ -21,7 +21,7 @@ final class DevServer implements AutoCloseable {
   private final ChildProcess process;
 
   /** Starts the server, and waits until it accepts requests. */
-  DevServer(Path directory, boolean durable)
+  DevServer(Path directory)
       throws IOException, InterruptedException, UnavailableException {
 
     ProcessBuilder builder =
@@ -45,7 +45,7 @@ final class DevServer implements AutoCloseable {
             "--sqlite-pragma",
             "journal_mode=WAL",
             "--sqlite-pragma",
-            "synchronous=" + (durable ? "FULL" : "OFF"),
+            "synchronous=FULL",
             "--dynamic-config-value",
             "frontend.enableServerVersionCheck=false");
     process = ChildProcess.start("temporal", directory, builder);

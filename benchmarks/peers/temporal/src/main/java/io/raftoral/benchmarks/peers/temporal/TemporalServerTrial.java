@@ -44,7 +44,7 @@ public final class TemporalServerTrial implements Workload {
   private TemporalServerTrial(TrialPlan plan)
       throws IOException, InterruptedException, UnavailableException {
     steps = plan.steps();
-    server = new DevServer(plan.directory(), plan.durable());
+    server = new DevServer(plan.directory());
     service =
         WorkflowServiceStubs.newServiceStubs(
             WorkflowServiceStubsOptions.newBuilder().setTarget(server.address()).build());

@@ -31,7 +31,7 @@ public final class TransactionsTrial implements Workload {
   private final int stepsPerWorkflow;
 
   private TransactionsTrial(TrialPlan plan) throws Exception {
-    postgres = Postgres.start(plan.directory(), plan.durable());
+    postgres = Postgres.start(plan.directory());
     pool.setJdbcUrl(postgres.url());
     pool.setUsername(Postgres.USER);
     pool.setMaximumPoolSize(Postgres.POOL_SIZE);
@@ -42,7 +42,7 @@ public final class TransactionsTrial implements Workload {
     stepsPerWorkflow = plan.steps();
     WorkflowType<Integer, Integer> type =
         WorkflowType.of("rows", 1, Integer.class, Integer.class, this::run);
-    workflows = new WorkflowLoad(NODES, plan.directory(), type, stepsPerWorkflow, true);
+    workflows = new WorkflowLoad(NODES, plan.directory(), type, stepsPerWorkflow, _ -> {});
   }
 
   public static void main(String[] arguments) {

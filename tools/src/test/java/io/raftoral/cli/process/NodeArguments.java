@@ -1,4 +1,4 @@
-package io.raftoral.benchmarks.cluster;
+package io.raftoral.cli.process;
 
 import io.raftoral.benchmarks.load.ClusterProcesses;
 import io.raftoral.workflow.NodeBuilder;
@@ -9,13 +9,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Passes a node's name, address, peers, parent directory and owner policy to its process. */
-public final class NodeArguments {
-  /** The index of the first argument that is specific to the main class. */
-  static final int EXTRA = 5;
-
+final class NodeArguments {
   private NodeArguments() {}
 
-  public static List<String> of(
+  static List<String> of(
       ClusterProcesses nodes, String name, Owners owners, Object... extra) {
     Stream<Object> common =
         Stream.of(name, nodes.address(name), nodes.peers(), nodes.directory(), owners);
@@ -23,7 +20,7 @@ public final class NodeArguments {
   }
 
   /** Configures the node of this process from the result of {@link #of}. */
-  public static NodeBuilder builder(String[] args) {
+  static NodeBuilder builder(String[] args) {
     return Raftoral.node(args[0])
         .listen(args[1])
         .peers(args[2])
