@@ -5,7 +5,7 @@
  * <p>This package does not depend on the workflow engine.
  *
  * <p>This documentation assumes that every server runs this release. The upgrade notes, {@code
- * UPGRADING.md}, list what differs in a mixed cluster.
+ * UPGRADING.md}, say how to get there.
  */
 @NullMarked
 package io.raftoral.server;

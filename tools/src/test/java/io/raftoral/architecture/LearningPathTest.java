@@ -47,12 +47,9 @@ class LearningPathTest {
   }
 
   @Test
-  void onlyTheUpgradePageDescribesEditions() throws IOException {
-    // Other pages may have a link to it.
-    assertThat(
-            pagesWith(
-                "(?i)\\bedition(?!-1\\.md|s\\]\\(edition-1)|(?-i:\\bTHREADS\\b)|scheduling = "))
-        .containsExactly("edition-1.md");
+  void noPageDescribesEditions() throws IOException {
+    // A page may link to the upgrade step.
+    assertThat(pagesWith("(?i)(?<!#remove-)\\bedition|(?-i:\\bTHREADS\\b)|scheduling = ")).isEmpty();
   }
 
   private static List<String> path() throws IOException {

@@ -29,6 +29,20 @@ import tools.jackson.databind.node.ObjectNode;
       "Measure throughput and latency by starting real runs, with real side effects.",
       "Needs --count or --duration. Exit code 1 unless every start was made and succeeded."
     },
+    footer = {
+      "%nAn input line or a pipe can have 16 MiB. The command ends if the first start fails,"
+          + " and counts later errors. Ctrl-C prints the report at once, and exits with 130."
+          + " Find open runs with 'workflow list --id-prefix PREFIX --status RUNNING'.",
+      "%nFields of the report:",
+      "  attempted, succeeded  Starts sent; runs completed, or accepted with --start-only",
+      "  errors                Counts by final status or refusal code. A run that is",
+      "                        STILL_RUNNING or OUTCOME_UNKNOWN may complete later",
+      "  delayed, missed       Starts that waited for --concurrency; those never sent",
+      "  fellBehind            Whether latency kept growing, as --rate exceeds capacity",
+      "  outstanding           Runs still awaited when Ctrl-C interrupted the load",
+      "  seconds, perSecond    Time until the last outcome; successes per second",
+      "  latencyMs             p50, p90, p99 and max of successes and timeouts"
+    },
     mixinStandardHelpOptions = true)
 final class LoadCommand implements Callable<Integer> {
   private final Screen screen;

@@ -14,7 +14,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** The log lines that UPGRADING.md promises for suggested restarts. */
+/** The log lines that report what a suggested restart assumes. */
 @Isolated // replaces System.err
 class RestartAssumptionsTest {
   @DistributedWorkflow

@@ -46,9 +46,9 @@ class EditionDeclarationTest {
   void anyOtherEditionIsRejectedWithALinkToTheUpgradeSteps() {
     for (int edition : List.of(0, 1, 2, 4)) {
       assertThatThrownBy(() -> PLAIN.withEdition(edition))
-          .hasMessageContaining("docs/edition-1.md#upgrade-steps");
+          .hasMessageContaining("UPGRADING.md#remove-editions");
     }
     assertThatThrownBy(() -> WorkflowType.of(Second.class))
-        .hasMessageContainingAll("declares edition 2", "docs/edition-1.md#upgrade-steps");
+        .hasMessageContainingAll("declares edition 2", "UPGRADING.md#remove-editions");
   }
 }

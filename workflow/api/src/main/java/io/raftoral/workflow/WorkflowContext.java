@@ -453,8 +453,16 @@ public interface WorkflowContext {
    * time, the recorded version on replay, and 0 if the run passed this point before the change was
    * introduced. Every call with the same change ID returns the same value.
    *
-   * <p>During a rollout, the result is the newest version that all members have, or 0. This needs
-   * constant arguments: a computed change ID takes effect at once on each node that has it.
+   * <p>During a rollout, the result is the newest version that all members have, or 0. A run that
+   * was waiting when the last member got the marker may be past it, and so gets 0. To get the new
+   * version, a run must have recorded its previous operation after that or, if it has none, have
+   * started or left its queue. The items of an {@code all} with a concurrency limit each get their
+   * own answer, unless the run called the marker before the fork.
+   *
+   * <p>A marker that the node cannot find in its bytecode takes effect at once on each node that
+   * has it, even for waiting runs. That is the case if an argument is not a constant, or the call
+   * is in an injected implementation of an interface, or in a package that does not share its first
+   * two name segments with the workflow class.
    *
    * @param newest the newest version of this change, starting at 1
    */
@@ -482,7 +490,8 @@ public interface WorkflowContext {
    *
    * <p>The call records nothing. It returns false if no later side effect is recorded, so the code
    * for that case must begin with a side effect of another name. An at-most-once side effect that
-   * was started at this point, and has no outcome yet, counts as the named one.
+   * was started at this point, and has no outcome yet, counts as the named one. An at-least-once
+   * side effect that was in flight during the deployment is repeated with a new idempotency key.
    */
   boolean nextEffectIs(String name);
 

@@ -256,7 +256,7 @@ public record WorkflowType<I, O extends @Nullable Object>(
   /**
    * Returns a copy whose open runs of editions 1 and 2 get the default options and idempotency keys
    * of new runs. A step that is retrying can then take effect twice, so use it only as the upgrade
-   * steps in {@code docs/edition-1.md} describe. It has no effect on new runs.
+   * steps in {@code UPGRADING.md} describe. It has no effect on new runs.
    *
    * @throws ConfigurationException if the edition is not 3
    */
@@ -268,7 +268,7 @@ public record WorkflowType<I, O extends @Nullable Object>(
               + " declares edition "
               + edition
               + ", but new runs have one behaviour, which differs from that edition's."
-              + " Follow docs/edition-1.md#upgrade-steps, and remove withEdition");
+              + " Follow UPGRADING.md#remove-editions, and remove withEdition");
     }
     return with(new UpgradedCode<>(code(), true, acceptsDefaultRetries(), oldRules()));
   }

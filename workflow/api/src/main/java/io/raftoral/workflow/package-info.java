@@ -49,8 +49,7 @@
  * <h2>Rolling upgrades</h2>
  *
  * <p>This documentation assumes that every node runs this release. The upgrade notes, {@code
- * UPGRADING.md}, list what is refused or differs in a mixed cluster, and for runs that started on
- * an older release.
+ * UPGRADING.md}, list what differs for runs that started on an older release.
  */
 // This package loads the code that starts nodes, connects clients and weaves classes through
 // internal.spi.

@@ -74,7 +74,7 @@ final class RetryUpgradeCheck {
               + " retry steps by default. New runs attempt a step without a retry policy 30 times,"
               + " which repeats its effect unless its service deduplicates idempotency keys."
               + String.join("", problems)
-              + "\nSee docs/edition-1.md#upgrade-steps");
+              + "\nSee UPGRADING.md#remove-editions");
     }
   }
 

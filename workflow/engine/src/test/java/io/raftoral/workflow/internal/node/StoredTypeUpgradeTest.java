@@ -107,7 +107,7 @@ class StoredTypeUpgradeTest {
           .hasMessageContainingAll(
               "mail version " + type.version() + ": state retry on",
               "send",
-              "docs/edition-1.md#upgrade-steps");
+              "UPGRADING.md#remove-editions");
     }
     assertThatThrownBy(node("n1", PLAIN)::start)
         .hasMessageContaining("withDefaultRetriesAccepted()");

@@ -67,7 +67,7 @@ public final class ShapeReader {
         + " declares edition "
         + edition
         + ", but new runs have one behaviour, which differs from that edition's."
-        + " Follow docs/edition-1.md#upgrade-steps, and remove "
+        + " Follow UPGRADING.md#remove-editions, and remove "
         + declaration;
   }
 

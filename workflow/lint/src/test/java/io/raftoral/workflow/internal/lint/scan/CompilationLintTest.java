@@ -187,7 +187,7 @@ class CompilationLintTest {
 
     assertThat(Programs.compile(directory, programs, PROCESSOR))
         .allMatch(each -> each.getKind() == Diagnostic.Kind.ERROR)
-        .allMatch(each -> each.getMessage(Locale.ROOT).contains("docs/edition-1.md#upgrade-steps"))
+        .allMatch(each -> each.getMessage(Locale.ROOT).contains("UPGRADING.md#remove-editions"))
         .extracting(each -> each.getSource().getName())
         .containsExactlyInAnyOrder(
             "/Annotated1.java", "/Annotated2.java", "/Plain1.java", "/Plain2.java");
