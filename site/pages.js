@@ -1,5 +1,5 @@
 // Assembles VitePress's input in target/pages: the repository's Markdown, the files that it links to, and llms.txt.
-import { cpSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { BASE, ROOT, SUMMARY, TARGET, VERSION, contents, listFiles, read, sitePath } from './repository.js';
 
@@ -18,6 +18,7 @@ function write(path, text) {
 
 /**
  * Returns a link's address on the site, and publishes its target unless that is a page.
+ * A link to the source of a public type leads to its Javadoc.
  * @param {string} page
  * @param {string} link
  */
@@ -27,7 +28,10 @@ function publishLink(page, link) {
     throw new Error(`${page} links to ${link}, which is not a file of the repository`);
   }
   let path = sitePath(file);
-  if (/\.(png|svg)$/.test(file)) {
+  const javadoc = file.replace(/^.*\/src\/main\/java\/(.*)\.java$/, 'api/$1.html');
+  if (javadoc !== file && existsSync(join(TARGET, javadoc))) {
+    path = javadoc;
+  } else if (/\.(png|svg)$/.test(file)) {
     cpSync(join(ROOT, file), join(PAGES, path));
   } else if (!file.endsWith('.md')) {
     // With this suffix, browsers show a source file instead of downloading it.

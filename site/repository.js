@@ -34,12 +34,9 @@ export function sitePath(file) {
   return file.replace(/^\./, '').replace(/README\.md$/, 'index.md');
 }
 
-/** Returns the sections of the sidebar and of llms.txt: those of docs/README.md, and the release notes. */
+/** Returns the sections of the sidebar and of llms.txt: those of docs/README.md. */
 export function contents() {
-  const releases = listFiles('docs/releases/*.md')
-    .map(file => ({ title: posix.basename(file, '.md'), file }))
-    .sort((a, b) => b.title.localeCompare(a.title, 'en', { numeric: true }));
-  const manual = read('docs/README.md')
+  return read('docs/README.md')
     .split(/^## /m)
     .slice(1)
     .map(section => ({
@@ -49,5 +46,4 @@ export function contents() {
         file: posix.join('docs', link),
       })),
     }));
-  return [...manual, { title: 'Release notes', pages: releases }];
 }

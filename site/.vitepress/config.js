@@ -22,6 +22,12 @@ export default defineConfig({
     anchor: { slugify: slug },
     attrs: { disable: true },
     config(markdown) {
+      // As in the navigation bar, a link to the Javadoc must bypass the router.
+      markdown.core.ruler.push('javadoc', state => {
+        for (const token of state.tokens.flatMap(block => block.children ?? [])) {
+          if (/\/api\/io\/raftoral\/.*\.html/.test(String(token.attrGet('href')))) token.attrSet('target', '_self');
+        }
+      });
       const fence = markdown.renderer.rules.fence;
       markdown.renderer.rules.fence = (tokens, index, ...rest) =>
         tokens[index].info === 'mermaid'
