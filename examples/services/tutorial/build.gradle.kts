@@ -18,7 +18,6 @@ application {
   mainClass = "com.example.tutorial.Main"
   applicationDefaultJvmArgs = listOf(
     "--enable-native-access=ALL-UNNAMED",
-    "--sun-misc-unsafe-memory-access=allow",
     "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn")
 }
 
@@ -31,6 +30,6 @@ tasks.withType<JavaExec>().configureEach {
 }
 
 tasks.test {
-  jvmArgs("-javaagent:${agent.asPath}", "--sun-misc-unsafe-memory-access=allow")
+  jvmArgs("-javaagent:${agent.asPath}")
   useJUnitPlatform()
 }

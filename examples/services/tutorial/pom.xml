@@ -32,7 +32,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version>
-        <configuration><argLine>@{argLine} ${raftoral.agent} --sun-misc-unsafe-memory-access=allow</argLine></configuration>
+        <configuration><argLine>@{argLine} ${raftoral.agent}</argLine></configuration>
       </plugin>
       <plugin>
         <groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.8.1</version>

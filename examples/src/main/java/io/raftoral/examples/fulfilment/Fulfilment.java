@@ -13,7 +13,7 @@ import java.time.Duration;
 
 /**
  * Charges a card, waits three days for another card if it is declined, and ships the order in a
- * child workflow. A failure or a cancellation undoes both. docs/workflows.md explains the class.
+ * child workflow. A failure or a cancellation undoes both.
  */
 @DistributedWorkflow
 @SideEffectDefaults(timeout = "10s", notOn = CardDeclinedException.class)

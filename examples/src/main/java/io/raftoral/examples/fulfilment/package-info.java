@@ -1,4 +1,4 @@
-/** The running example of the manual: a saga with a child workflow, a signal and an update. */
+/** A saga with a child workflow, a signal and an update. */
 @NullMarked
 package io.raftoral.examples.fulfilment;
 

@@ -16,7 +16,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Runs the deployment of docs/testing.md. */
+/** Deploys {@link Fulfilment} while a run of its previous release is open. */
 class FulfilmentDeploymentTest {
   /** The previous release, which accepted only one other card and did not ship. */
   @DistributedWorkflow(name = "Fulfilment")

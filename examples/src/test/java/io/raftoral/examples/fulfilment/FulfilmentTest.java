@@ -29,7 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Runs the examples of docs/workflows.md and docs/testing.md. */
+/** Runs {@link Fulfilment} through crashes, outages and cancellations. */
 class FulfilmentTest {
   final FakeShop shop = new FakeShop();
   final Order order = new Order("42", 1999, "visa", "home");

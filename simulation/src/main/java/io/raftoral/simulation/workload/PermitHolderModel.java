@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An independent model of when an unresponsive process loses its permits and queue positions, as
- * specified in {@code docs/queues.md}.
+ * specified in {@code docs/schedules.md#queues}.
  *
  * <p>A permit is <i>late</i> if it was granted more than 100 ms after the process's last heartbeat.
  * Two seconds after the first late permit, the process loses its late permits and all queue

@@ -102,7 +102,7 @@ record SaleAudit(
   }
 
   /**
-   * Returns the bound from docs/queues.md on calls that start in a window: the permits that the
+   * Returns the bound from docs/schedules.md#queues on calls that start in a window: the permits that the
    * rate grants in it, plus earlier permits whose calls were delayed.
    */
   static long maxStarts(QueueLimits limits, int seconds) {

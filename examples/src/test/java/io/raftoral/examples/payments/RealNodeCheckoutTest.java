@@ -10,9 +10,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the examples of the README and of the plain API's page. */
+/** Runs the payment example in both APIs, on a real node. */
 @Tag("quick")
-class ReadmeExampleTest {
+class RealNodeCheckoutTest {
   @Test
   void oneNodeRunsBothWorkflows(@TempDir Path dir) {
     try (PaymentServer server = new PaymentServer();
