@@ -12,7 +12,7 @@ const SEARCHES = {
   'idempotency key': 'docs/side-effects.html',
   'payment provider is down': 'docs/runbook.html',
   'breakpoint does not stop': 'docs/debugging.html',
-  'replace a failed node': 'docs/members.html',
+  'replace a failed node': 'docs/failover.html',
   'upgrade raftoral': 'docs/compatibility.html#upgrad',
   'raftoral cluster drain': 'docs/failover.html',
   cron: 'docs/schedules.html',

@@ -13,9 +13,9 @@ image:
 tls:
   # An existing Secret with ca.pem, and NAME.pem and NAME.key for each node, for "client" and for "operator".
   secretName: ""
-  # Whether that Secret also has raftoral-identities, which maps existing certificates (see docs/tls.md).
+  # Whether that Secret also has raftoral-identities, which maps existing certificates (see docs/security.md).
   identities: false
-  # Further lines of the access file, such as "operator certificate mia" (see docs/access.md).
+  # Further lines of the access file, such as "operator certificate mia" (see docs/security.md).
   # The certificate "client", which the workers use, has the roles starter, reader and worker.
   access: []
   # Uses plaintext. Anyone who can reach the node port can then impersonate a member.

@@ -45,7 +45,7 @@ public final class ConsoleFlags {
       paramLabel = "FILE",
       description =
           "Grant roles to certificates, tokens and single sign-on users, and deny all others;"
-              + " see docs/access.md.")
+              + " see docs/security.md.")
   private @Nullable Path accessFile;
 
   @Spec(Spec.Target.MIXEE)
@@ -60,7 +60,7 @@ public final class ConsoleFlags {
     throw new ParameterException(
         Objects.requireNonNull(command).commandLine(),
         "--console-tokens and --console-readers were removed: use --access-file, with lines such as"
-            + " \"operator token NAME TOKEN\" and \"reader certificate NAME\". A node then needs --tls; see docs/access.md");
+            + " \"operator token NAME TOKEN\" and \"reader certificate NAME\". A node then needs --tls; see docs/security.md");
   }
 
   /** Returns the value of {@code --access-file}. */

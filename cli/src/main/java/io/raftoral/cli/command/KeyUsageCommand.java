@@ -26,7 +26,7 @@ import tools.jackson.databind.node.ObjectNode;
       "Reads the whole state, as a backup does, and needs no keys."
     },
     mixinStandardHelpOptions = true,
-    footer = {"", "The rotation procedure is in docs/encryption.md."})
+    footer = {"", "The rotation procedure is in docs/security.md."})
 final class KeyUsageCommand implements Callable<Integer> {
   private final Screen screen;
 
@@ -73,7 +73,7 @@ final class KeyUsageCommand implements Callable<Integer> {
           .println(
               "raftoral: warning: exports and other backups were not checked. Keep \"decrypt "
                   + requiredUnused
-                  + "\" while you keep any that were written with it; see docs/encryption.md");
+                  + "\" while you keep any that were written with it; see docs/security.md");
       screen.err().flush();
     }
     return ExitCode.OK;

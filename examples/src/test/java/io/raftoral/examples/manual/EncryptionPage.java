@@ -9,7 +9,7 @@ import io.raftoral.workflow.ValueCodec;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The examples of docs/encryption.md. */
+/** The examples of docs/security.md. */
 interface EncryptionPage {
   default List<Object> configure(List<String> addresses) {
     ValueCodec codec = AesGcm.withKeysIn(Path.of("/run/secrets/keys"));

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the examples of docs/layouts.md on real sockets and disks. */
+/** Runs the examples of docs/production.md on real sockets and disks. */
 @Timeout(120)
 @Tag("long")
 class LayoutsTest {

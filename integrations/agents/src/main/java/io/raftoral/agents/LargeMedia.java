@@ -128,6 +128,8 @@ public final class LargeMedia {
   /**
    * Returns a copy that encrypts and decrypts with a client's value codec when it is called outside
    * of a node's side effect. A side effect always uses the codec of its node.
+   *
+   * <p>An object that was stored in plaintext is encrypted when a side effect next reads it.
    */
   public LargeMedia withCodecOf(Supplier<@Nullable RaftoralClient> client) {
     return new LargeMedia(store, maxInlineBytes, new MediaCipher(client));

@@ -24,6 +24,9 @@ import org.slf4j.LoggerFactory;
  * nothing. A failed call is retried after a durable backoff, or after the delay that the provider
  * requests.
  *
+ * <p>The timeout also applies to storing a memory's large media, and to listing the tools of a
+ * LangChain4j tool provider.
+ *
  * @param retry the number of attempts, and the backoff to use if the provider requests no delay
  * @param timeout the timeout of one attempt
  * @param budgets the prices of model calls and the budgets that limit them

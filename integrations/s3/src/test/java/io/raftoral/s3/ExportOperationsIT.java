@@ -67,7 +67,7 @@ class ExportOperationsIT {
   private static String manual(String start) throws IOException {
     Path docs = Path.of(System.getProperty("raftoral.root"), "docs");
     String page =
-        Files.readString(docs.resolve("export.md"))
+        Files.readString(docs.resolve("large-values.md"))
             + Files.readString(docs.resolveSibling("UPGRADING.md"));
     int from = page.indexOf("\n" + start);
     return page.substring(from, page.indexOf(';', from));

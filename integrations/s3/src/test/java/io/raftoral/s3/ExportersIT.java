@@ -109,7 +109,7 @@ class ExportersIT {
     }
     database.query("UPDATE raftoral_runs SET ended_at = '2026-01-02 12:00'");
     String manual =
-        Files.readString(Path.of(System.getProperty("raftoral.root"), "docs/export.md"));
+        Files.readString(Path.of(System.getProperty("raftoral.root"), "docs/large-values.md"));
     String[] queries = manual.substring(manual.indexOf("```sql") + 6).split(";", 3);
     assertThat(database.query(queries[0])).containsExactly("2026-01-02|4|3");
     assertThat(database.query(queries[1]))

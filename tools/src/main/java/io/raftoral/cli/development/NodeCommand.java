@@ -151,7 +151,7 @@ final class NodeCommand implements Callable<Integer> {
   @Option(
       names = "--keys",
       paramLabel = "FILE",
-      description = "Encrypt values with the keys in this file: see docs/encryption.md.")
+      description = "Encrypt values with the keys in this file: see docs/security.md.")
   private @Nullable Path keys;
 
   @Option(
@@ -164,7 +164,7 @@ final class NodeCommand implements Callable<Integer> {
   @Option(
       names = "--console",
       paramLabel = "HOST:PORT",
-      description = "Serve the web console on this address; see docs/console.md.")
+      description = "Serve the web console on this address; see docs/runs.md.")
   private @Nullable String console;
 
   @Mixin private final ConsoleFlags consoleFlags = new ConsoleFlags();

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Replaces members one at a time while nodes are killed, following {@code docs/members.md}. Runs on
+ * Replaces members one at a time while nodes are killed, following {@code docs/failover.md}. Runs on
  * one thread.
  */
 final class MemberReplacer {

@@ -102,7 +102,7 @@ public record CertificateIdentity(String cluster, Role role, String name) {
               + PREFIX
               + "CLUSTER:node:NAME or "
               + PREFIX
-              + "CLUSTER:client:NAME, or a line in an identities file (see docs/tls.md)");
+              + "CLUSTER:client:NAME, or a line in an identities file (see docs/security.md)");
     }
     return found;
   }

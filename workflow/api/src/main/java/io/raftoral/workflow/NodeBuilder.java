@@ -486,6 +486,13 @@ public final class NodeBuilder {
    * Sets how long finished runs are kept; at least one second. After that the workflow ID can be
    * reused, and a repeated start begins another run. Use the same retention settings on every node:
    * the leader's apply. Default: forever.
+   *
+   * <p>If the nodes' settings differ, the longest period among the reachable voters applies. A
+   * voter without a period does not count, but deletes nothing while it leads.
+   *
+   * <p>An idle cluster deletes up to 25,000 runs per second, and more under load. Parents,
+   * children, and runs with signals, updates or over 128 journal positions must be read first,
+   * which limits the rate to 3,200.
    */
   public NodeBuilder retention(Duration time) {
     retention = checkRetention(time);
@@ -703,7 +710,7 @@ public final class NodeBuilder {
   /**
    * Enforces roles on the node port and the console. Each line of the file grants roles, such as
    * {@code operator certificate mia}; all other clients are denied. Changes apply without a
-   * restart. Give every member the same file. Requires TLS. See {@code docs/access.md}.
+   * restart. Give every member the same file. Requires TLS. See {@code docs/security.md}.
    *
    * <p>Without a file, every client certificate has full access. The node's own {@link #client()}
    * always has full access.
@@ -787,7 +794,7 @@ public final class NodeBuilder {
       Providers.clients()
           .logger(NodeBuilder.class)
           .info(
-              "No peers are set, so this node is a cluster of one, {} at {}. To replicate it, see \"Growing from one node\" in docs/members.md",
+              "No peers are set, so this node is a cluster of one, {} at {}. To replicate it, see \"Growing from one node\" in docs/failover.md",
               name,
               node.address());
     }

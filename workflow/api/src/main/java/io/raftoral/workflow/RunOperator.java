@@ -119,6 +119,10 @@ public interface RunOperator {
    * kept and not executed again. Signals received after it are redelivered. The new run keeps the
    * original headers and queue, and gets its full timeout again.
    *
+   * <p>A blocked run needs a position before the blocking operation. If kept operations predate a
+   * {@code changed} marker, the code must still have its old branch. A run that has reused the ID
+   * of a finished child is never taken for that child.
+   *
    * @param position the last position of the main branch to keep, as shown by {@link
    *     RunInspector#history}; 0 restarts from the beginning
    * @throws RefusedException with code {@code UNKNOWN_WORKFLOW}, or {@code BAD_REQUEST} if the
@@ -144,6 +148,9 @@ public interface RunOperator {
    * to retry its last unhandled failure. This is the position before that side effect's first
    * attempt, or before its saga if earlier steps were compensated. Without such a failure, the
    * position keeps the whole journal.
+   *
+   * <p>The journal does not show what a compensation undid. It is assumed to undo the step of its
+   * {@code saga.step}, or the first step after its {@code compensateWith}.
    *
    * @throws RefusedException with code {@code BAD_REQUEST} if the caller has to choose a position;
    *     see {@link #restartPlan}

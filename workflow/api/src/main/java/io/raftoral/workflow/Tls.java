@@ -5,7 +5,7 @@ import java.nio.file.Path;
 
 /**
  * The PEM files for mutual TLS (TLS 1.3), which are reloaded when they change. {@code ./raftoral
- * certs} generates development certificates; {@code docs/tls.md} lists the requirements for
+ * certs} generates development certificates; {@code docs/security.md} lists the requirements for
  * certificates from other CAs.
  *
  * @param authority the trusted CA certificates

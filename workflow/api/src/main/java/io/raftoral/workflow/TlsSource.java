@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Nodes check for renewed certificates about once per second, and clients check on each
  * connection. New connections use the renewed certificates. An unusable update is ignored and
- * logged once. See {@code docs/tls.md} for certificate requirements.
+ * logged once. See {@code docs/security.md} for certificate requirements.
  */
 public sealed interface TlsSource permits Tls, TlsSource.KeyStores, TlsSource.Contexts {
   /**

@@ -1,7 +1,7 @@
 /**
  * The web console and HTTP API, served by a node or standalone. All access to the cluster goes
  * through {@link io.raftoral.workflow.RaftoralClient}. See {@code openapi.yaml} and {@code
- * docs/console.md}.
+ * docs/runs.md}.
  *
  * <p>The {@code web} package handles routing and authorization, and this package implements the
  * routes. Response bodies are records, which are named as in {@code openapi.yaml} and declared next

@@ -1,28 +1,18 @@
 package io.raftoral.langchain4j.manual;
 
 import dev.langchain4j.agent.tool.Tool;
-import dev.langchain4j.agentic.AgenticServices;
-import dev.langchain4j.agentic.UntypedAgent;
 import dev.langchain4j.memory.chat.MessageWindowChatMemory;
 import dev.langchain4j.model.chat.ChatModel;
 import io.raftoral.langchain4j.DurableServices;
-import io.raftoral.workflow.annotation.AllowNondeterminism;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.util.List;
-import java.util.Map;
 
 /** The examples of docs/agents.md for LangChain4j. */
 interface AgentsPage {
   interface Shop {
     List<String> orders(String customer);
   }
-
-  interface Library {}
-
-  interface Researcher {}
-
-  interface Writer {}
 
   @DistributedWorkflow
   class SupportAgent {
@@ -50,32 +40,6 @@ interface AgentsPage {
     @SideEffect(timeout = "10s")
     List<String> orders(String customer) {
       return shop.orders(customer);
-    }
-  }
-
-  @DistributedWorkflow
-  class Newsroom {
-    private final UntypedAgent agents;
-
-    @AllowNondeterminism(reason = "the agents' models and tools are recorded")
-    public Newsroom(ChatModel model, Library library) {
-      DurableServices durable = DurableServices.DEFAULT;
-      var researcher =
-          AgenticServices.agentBuilder(Researcher.class)
-              .chatModel(durable.model(model))
-              .tools(durable.tools(library))
-              .build();
-      var writer =
-          AgenticServices.agentBuilder(Writer.class).chatModel(durable.model(model)).build();
-      agents =
-          AgenticServices.sequenceBuilder()
-              .subAgents(researcher, writer)
-              .outputKey("story")
-              .build();
-    }
-
-    public String run(String topic) {
-      return String.valueOf(agents.invoke(Map.of("topic", topic)));
     }
   }
 }

@@ -8,7 +8,7 @@ import io.raftoral.workflow.export.JsonLinesExporter;
 import java.time.Duration;
 import javax.sql.DataSource;
 
-/** The examples of docs/export.md. */
+/** The examples of docs/large-values.md. */
 interface ExportPage {
   default NodeBuilder configure(DataSource dataSource, ObjectStore bucket) {
     return Raftoral.node("n1")

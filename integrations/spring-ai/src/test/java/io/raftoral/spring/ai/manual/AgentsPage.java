@@ -1,6 +1,5 @@
 package io.raftoral.spring.ai.manual;
 
-import io.raftoral.agents.LargeMedia;
 import io.raftoral.agents.scripted.ScriptedProvider;
 import io.raftoral.agents.scripted.ScriptedReply;
 import io.raftoral.simulation.junit.Disaster;
@@ -132,19 +131,6 @@ interface AgentsPage {
     public void ask(String question) {
       questions.add(question);
     }
-  }
-
-  @DistributedWorkflow
-  class Painter {
-    public String run(String photo) {
-      return photo;
-    }
-  }
-
-  default byte[] paint(RaftoralClient client, LargeMedia media, byte[] bytes) {
-    String photo = media.put(bytes);
-    byte[] painted = media.get(client.start(Painter::run, "p-1", photo).result());
-    return painted;
   }
 
   default ScriptedProvider script() {
