@@ -254,11 +254,6 @@ interface WorkflowsPage {
     }
   }
 
-  default void findStuckRuns(RaftoralClient client) {
-    client.list(RunFilter.ALL.withStuckFor(Duration.ofMinutes(10)));
-    client.threads("order-42");
-  }
-
   default void restart(RaftoralClient client) {
     client.restart("order-42", 7);
   }
@@ -269,11 +264,6 @@ interface WorkflowsPage {
         .retention(RunStatus.FAILED, Duration.ofDays(30))
         .retention("Heartbeat", Duration.ofHours(1))
         .retention("Payment", RunStatus.FAILED, Duration.ofDays(365));
-  }
-
-  default void delete(RaftoralClient client) {
-    client.delete("order-42");
-    client.delete("order-42", 17);
   }
 
   default CompletableFuture<String> startAsynchronously(RaftoralClient client, Order order) {
