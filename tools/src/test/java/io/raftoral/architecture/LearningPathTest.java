@@ -46,7 +46,7 @@ class LearningPathTest {
     assertThat(
             pagesWith(
                 "WorkflowType<|WorkflowHandle|\\bcontext\\.(?!time|sequence)[a-z]\\w*\\(|ctx\\.(sideEffect|replicated)"))
-        .containsExactly("plain-api.md");
+        .containsExactly("annotations.md");
   }
 
   @Test

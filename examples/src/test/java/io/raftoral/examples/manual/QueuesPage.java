@@ -12,7 +12,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 
-/** The examples of docs/schedules.md#queues. */
+/** The examples of the queues of docs/schedules.md. */
 interface QueuesPage {
   default void startInQueue(RaftoralClient client, Order order) {
     client

@@ -12,7 +12,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Runs the examples of docs/testing.md that do not use {@code Fulfilment}. */
+/** Runs the examples of docs/testing.md that do not use {@code Checkout}. */
 class TestingPageTest {
   @DistributedWorkflow
   static class Loyalty {

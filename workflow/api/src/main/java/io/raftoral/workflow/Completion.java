@@ -13,6 +13,9 @@ import java.util.Optional;
  * which may read it repeatedly. A completion ends with its run: after continue-as-new, a response
  * is refused with {@code RUN_ENDED}.
  *
+ * <p>A token survives a restart from a later position. If that restart drops its response with
+ * {@link LaterSignals#DROP}, it accepts another.
+ *
  * @param <T> the result type
  * @see WorkflowContext#completion(String, Class)
  */

@@ -86,6 +86,12 @@ public interface Effect<T extends @Nullable Object> {
    * attempt is interrupted and no further attempt starts. The time that a task waits for a worker
    * counts; the time that an attempt waits for a queue permit does not. It uses two additional
    * journal positions to read the clock.
+   *
+   * <p>If a failed attempt's backoff would reach the deadline, the step throws that attempt's
+   * exception at once; its wait for a permit counts here. If the time runs out between attempts, it
+   * throws a {@code TimeoutException} whose cause is the previous error. During an attempt, or one
+   * that a previous owner may have begun, the cause is that attempt's timeout, and an earlier error
+   * is suppressed. An interrupted at-most-once attempt has an unknown outcome.
    */
   Effect<T> withTotalTimeout(Duration timeout);
 
@@ -114,10 +120,10 @@ public interface Effect<T extends @Nullable Object> {
    * it. Use this for a step that has a compensation: an interrupted request can still take effect
    * after that compensation. Requires {@link #withTimeout}, which limits the delay.
    *
-   * <p>The code receives the attempt's outcome. It receives the cancellation at its next step or
-   * wait, or at the end of the enclosing saga, which then compensates. No further attempt starts.
-   * This setting overrides {@link #withCancellationWait}, and you can add or remove it while runs
-   * are open.
+   * <p>The code receives the attempt's outcome, and the cancellation at its next step or wait. No
+   * further attempt starts, unless a {@linkplain WorkflowContext#saga saga} needs a definite
+   * answer. This setting overrides {@link #withCancellationWait}, and you can add or remove it
+   * while runs are open.
    */
   Effect<T> withFinishOnCancel();
 
@@ -190,6 +196,10 @@ public interface Effect<T extends @Nullable Object> {
    *       partitioned node can start one more side effect per workflow branch, using permits that
    *       it already holds.
    * </ul>
+   *
+   * <p>While it waits, even for a full or draining queue, the run handles signals. It also goes to
+   * sleep, unless more than 100 of its branches wait, and keeps its own permit despite {@code
+   * longSleep}.
    *
    * @param queue the queue name; if the queue does not exist, the side effect waits until it is
    *     created

@@ -13,6 +13,12 @@ import tools.jackson.databind.JacksonModule;
  *
  * <p>A module must write the same JSON for the same value on every node, and must be able to read
  * the values that open runs have stored.
+ *
+ * <p>With every version of Jackson, {@code JsonFormat} applies as in 3.1. A {@code Month} with the
+ * shape {@code STRING} is its number, unless it has a pattern. For a {@code Duration}, {@code
+ * LocalTime}, {@code LocalDateTime} or {@code OffsetTime}, {@code NUMBER_INT} means {@code NUMBER}.
+ * The annotation is ignored on a {@code JsonValue} accessor. If a recorded value has other JSON
+ * nevertheless, a replica reads it and writes it again before it reports a divergence.
  */
 public interface JacksonModules {
   /**

@@ -298,6 +298,10 @@ public final class NodeBuilder {
    *   <li>The move takes longer than the backoff plus one second, for example because the node
    *       stalls.
    * </ul>
+   *
+   * <p>After an operator's {@code retryStep}, a failed run first leaves the node on which its step
+   * failed, unless the step has since succeeded there. A run that was waiting moves if it fails
+   * again.
    */
   public NodeBuilder avoidSlowNodes(boolean enabled) {
     avoidSlowNodes = enabled;

@@ -38,6 +38,19 @@ import org.jspecify.annotations.Nullable;
  *   <li>At most 1,000 updates and 512 other calls are in flight at once. Further calls are queued,
  *       and their timeout starts when they are sent.
  * </ul>
+ *
+ * <h2>Repeated request IDs</h2>
+ *
+ * <p>After seven days, a request ID is still known while its run is retained, if that is the latest
+ * run, the one before it, or one of the last 32 that were restarted or replaced. After an ID reuse,
+ * however, a different message may take such an ID, and a redelivery of the earlier one is then
+ * refused with {@code ID_IN_USE}. An update that is repeated after its run was deleted is not
+ * applied again, and throws {@code RUN_ENDED}.
+ *
+ * <p>Two values with one request ID are the same request if they differ only in the order of
+ * properties or array elements, have the same size in the payload store, or are encrypted with
+ * different keys or by a codec without {@code digest}. After an ID reuse, a reordered array is
+ * refused, as are different unencrypted bytes in the payload store.
  */
 public interface RunClient {
 

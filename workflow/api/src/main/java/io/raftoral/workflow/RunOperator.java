@@ -230,7 +230,8 @@ public interface RunOperator {
   /**
    * Pauses all versions of a workflow type: none of its side effects, tasks or compensations starts
    * until it is {@linkplain #resumeType(String) resumed}. Attempts in flight finish. Starts and
-   * messages are still accepted, and timers and run timeouts continue.
+   * messages are still accepted, and timers continue. Paused time does not count towards run
+   * timeouts.
    *
    * <p>Returns once the pause is committed. A node that has yet to apply it can still start the
    * steps that were already due. Does nothing if the type is paused.

@@ -25,6 +25,10 @@ public sealed interface ScheduleTiming {
    * {@code *} or a step in the minute or hour field do not make up for skipped times. Those with
    * {@code *} in the hour field run in every elapsed hour.
    *
+   * <p>In five fields, Sunday is 0 or 7, and both days must match if one begins with {@code *}. A
+   * year is refused, as are a number above 27 in {@code L-n} or {@code nW}, and a step in the day
+   * of the week of six fields. New time zone rules apply within a minute.
+   *
    * @param expression the cron expression, such as {@code 30 6 * * MON-FRI}
    * @param zone a time zone ID that the leader's JVM knows, such as {@code Europe/Paris}
    */

@@ -252,6 +252,9 @@ public interface Schedules {
   /**
    * Pauses a schedule. With {@link OverlapPolicy#WAIT}, its backlog starts no run until it is
    * resumed. With other policies, times that are already buffered still start.
+   *
+   * <p>A backlog keeps its oldest 1,000 times; the others need a backfill. Triggers and backfills
+   * wait behind it.
    */
   void pause(String id);
 
@@ -265,6 +268,10 @@ public interface Schedules {
    * Starts a run for each due time in a range that does not have one yet. The runs are concurrent
    * if the schedule allows overlap, and sequential otherwise. It logs the times that the schedule's
    * queue has rejected, which {@link #warnings} reports too.
+   *
+   * <p>Only times between the schedule's start and end are due. A range that begins in the future
+   * starts its runs early. Without {@code WAIT}, times that the queue rejects are skipped. A {@code
+   * CANCEL_OTHER} schedule that becomes due skips those that still wait, so pause it first.
    *
    * @param from the start of the range, inclusive
    * @param to the end of the range, exclusive. A range that begins in the past ends now at the
@@ -312,6 +319,9 @@ public interface Schedules {
    * missed due times beyond its catch-up window, if it has dropped a backfilled, triggered or
    * buffered time, or if its previous run or its queue has held it up for an hour. Schedules
    * without warnings are omitted.
+   *
+   * <p>It also warns if 1,000 times wait. A warning about a delay ends with that delay. One about
+   * lost times ends when they are backfilled, or when a run starts at least a day later.
    */
   Map<String, List<String>> warnings();
 }

@@ -3,9 +3,9 @@ package io.raftoral.workflow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown to workflow code when its run or branch is cancelled. It is thrown once, by the operation
- * in which the code is waiting. The code can then compensate without being interrupted again, and
- * should rethrow the exception afterwards.
+ * Thrown to workflow code when its run or branch is cancelled, by the current wait or the next
+ * step. Every later step or wait throws it again, except in compensations and {@linkplain
+ * Workflow#shielded(Shielded.Block) shielded} code.
  */
 public final class WorkflowCancelledException extends RaftoralException {
   private static final long serialVersionUID = 1L;

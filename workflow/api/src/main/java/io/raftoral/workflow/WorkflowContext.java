@@ -233,6 +233,11 @@ public interface WorkflowContext {
    * finishes. Use this to avoid overloading an external service. In other respects it behaves like
    * {@link #all(List)}.
    *
+   * <p>The limit holds across a failover, and no task starts after a failure or a lost race. The
+   * tasks' steps have a separate budget per run, of 20 times the journal limit. Unless ten
+   * positions per task are left, the call throws {@link LimitExceededException} before it starts
+   * the first.
+   *
    * @param atOnce the maximum number of concurrent tasks, at least 1; a new deployment may change
    *     it for open runs
    */
@@ -298,6 +303,11 @@ public interface WorkflowContext {
   /**
    * Runs tasks in parallel and returns the result, or throws the exception, of the first to finish.
    * The other tasks are cancelled.
+   *
+   * <p>A loser ends as cancelled even if it catches the cancellation, and its assignments remain. A
+   * saga in it that has already ended keeps its steps, with a warning only if the branch returns. A
+   * saga that is in its last step, or in shielded code at its end, compensates. If the winner is a
+   * timer, that happens only if the last step has a compensation; otherwise the saga succeeds.
    */
   <T extends @Nullable Object> T race(List<? extends Callable<? extends T>> tasks);
 
@@ -305,8 +315,20 @@ public interface WorkflowContext {
    * Starts a child workflow without waiting for it to finish. Cancelling this run also cancels the
    * child, which can then compensate; see {@link ChildWorkflow#result}.
    *
-   * <p>If this run ends first, the child is cancelled. A branch that loses a race, or whose sibling
-   * fails, cancels the children that it has started.
+   * <p>If this run ends first, the child is cancelled. So it is by a saga that compensates, and by
+   * a branch that loses a race or whose sibling fails. To keep it running, start it before them,
+   * inside a {@code shielded} block of the branch, or with {@code TERMINATE} or {@code ABANDON}. In
+   * shielded code, {@code REQUEST_CANCEL} counts as no policy.
+   *
+   * <p>This run's cancellation does not reach a child that cleanup has started: a compensation,
+   * shielded code, or code that has received the cancellation. Await such a child, because this
+   * run's end cancels it. Any other child finishes despite a cancellation if it is started with
+   * {@code TERMINATE} and awaited in shielded code.
+   *
+   * <p>If another run takes the ID at the same moment, this run gets a warning, and {@code
+   * result()} throws. A restarted parent may use its child IDs again. It gets the earlier child if
+   * that is still running, and replaces one that has finished. It first waits for one that is
+   * compensating.
    *
    * @param type the child's type; if a member lacks this version, the newest version that all
    *     members have is used
@@ -388,6 +410,15 @@ public interface WorkflowContext {
    * <p>A cancellation waits for a step that may have taken effect until that has a definite answer.
    * The saga succeeds if its steps return without receiving the cancellation, unless its branch has
    * lost a race.
+   *
+   * <p>If a sibling branch fails or this child is cancelled during the last step, the saga
+   * compensates only if that step has a compensation. It keeps its steps if its own code continues
+   * as new, and compensates if a signal handler does. Compensations may extend the journal to twice
+   * its limit.
+   *
+   * <p>Before it compensates, a saga waits for up to 10,000 of its children, and warns of further
+   * open ones. It does not cancel those that its shielded code has started, unless an inner saga
+   * started them. It reports a child that has completed, but whose result it has not received.
    */
   <T extends @Nullable Object, E extends Exception> T saga(Saga.Steps<T, E> steps) throws E;
 
@@ -395,6 +426,10 @@ public interface WorkflowContext {
    * Runs cleanup that cancellation does not interrupt. Cancelled code can start steps and wait only
    * here and in compensations. A cancellation that arrives meanwhile is thrown by the next step or
    * wait after the block. The call takes no journal position.
+   *
+   * <p>If a cancelled entry method tries an unshielded step and then returns, the run ends as
+   * cancelled, with a warning. The hundredth such call in a branch throws an {@code Error}, which
+   * ends it.
    */
   <T extends @Nullable Object, E extends Exception> T shielded(Shielded.Call<T, E> code) throws E;
 

@@ -21,6 +21,17 @@ import org.jspecify.annotations.Nullable;
  * <p>Prefer a {@link io.raftoral.workflow.annotation.DistributedWorkflow} class, unless names or
  * options are computed at run time.
  *
+ * <p>Some checks are weaker than for a class. A renamed exception is not detected, so test for both
+ * names until old runs have finished. Nor is a renamed signal, variable or task result whose name
+ * or type is computed, or that is used outside the application's packages. A signal of the wrong
+ * type is refused only if a run on the accepting node has handled or awaited it; otherwise the run
+ * skips it. The console likewise shows a handler's form only after the type has run on its node.
+ *
+ * <p>{@code finally} blocks run before a bug blocks the run. If the code's lambda is first stored
+ * in a variable, the node announces the version markers of all workflow lambdas in that class. The
+ * lint also reports a side effect that is never called, a {@code catch} that cannot receive its
+ * failure, and a call of a service's {@code SideEffect} method.
+ *
  * @param <I> the input type
  * @param <O> the result type
  * @param name the type name, at most 128 characters; the combination of name and version must be

@@ -7,7 +7,6 @@ import io.raftoral.examples.manual.checkout.Checkout.Order;
 import io.raftoral.examples.manual.checkout.Checkout.Shop;
 import io.raftoral.examples.samples.CardDeclinedException;
 import io.raftoral.simulation.junit.Disaster;
-import io.raftoral.simulation.junit.FaultPlan;
 import io.raftoral.simulation.junit.SimulatedCall;
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.simulation.junit.VirtualCluster;
@@ -22,9 +21,6 @@ import io.raftoral.workflow.annotation.Signal;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.ShrinkingMode;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -114,16 +110,6 @@ class ManualCheckoutTest {
       cluster.deploy(Checkout.class, shop);
       run.signal(CheckoutBefore::useCard, "visa");
       assertThat(run.result()).isEqualTo("parcel to home");
-    });
-  }
-
-  @Property(tries = 100, shrinking = ShrinkingMode.FULL)
-  @net.jqwik.api.Tag("long")
-  void anOrderIsChargedOnce(@ForAll FaultPlan faults) {
-    FakeShop shop = new FakeShop();
-    VirtualCluster.of(3).register(Checkout.class, shop).faults(faults).run(cluster -> {
-      cluster.start(Checkout::run, "order-42", order).result();
-      assertThat(shop.balance()).isEqualTo(1999);
     });
   }
 

@@ -18,6 +18,11 @@ import java.lang.annotation.Target;
  *
  * <p>A node caches the private replicas on which it replays runs for queries. The cache is not part
  * of the memory budget, and is limited to a sixteenth of its size.
+ *
+ * <p>Queries run on up to 16 threads per node. One query method uses at most four, and one per
+ * workflow. A query that misses its deadline is interrupted once it has run for a second, and is
+ * refused as not retryable. The deadline is just under five seconds for a remote client, and {@code
+ * clientTimeout} for a node's own.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

@@ -6,7 +6,7 @@ import io.raftoral.workflow.annotation.SideEffect;
 import org.jspecify.annotations.Nullable;
 import org.springframework.web.client.HttpClientErrorException;
 
-/** The examples of docs/annotations.md that need Spring's HTTP client. */
+/** The examples of docs/values.md that need Spring's HTTP client. */
 interface AnnotationsPage {
   record Order(String id) {}
 

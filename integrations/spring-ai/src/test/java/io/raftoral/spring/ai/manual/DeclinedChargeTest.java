@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.web.client.HttpClientErrorException;
 
-/** Runs the translated exception of docs/annotations.md. */
+/** Runs the translated exception of docs/values.md. */
 class DeclinedChargeTest {
   private static Receipt chargeAfterResponses(Integer... statuses) {
     Queue<Integer> errors = new ArrayDeque<>(List.of(statuses));
