@@ -389,6 +389,8 @@
     <version.postgresql>42.7.15</version.postgresql>
     <!-- gRPC 1.86 selects 3.25, on which code that is compiled against 4.x fails verification. Code for 3.25 also runs on 4.x (decision 0075). -->
     <version.protobuf>3.25.9</version.protobuf>
+    <!-- What applications and the command get. The JVM warns about 3.25, which uses sun.misc.Unsafe. -->
+    <version.protobuf-runtime>4.37.1</version.protobuf-runtime>
     <!-- Generated code refuses a runtime that is older than its protoc. -->
     <version.protoc>3.25.5</version.protoc>
     <version.rocksdb>11.14.0</version.rocksdb>

@@ -15,7 +15,7 @@
     <module.name>io.raftoral.cli</module.name>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <!-- The same version as in the full distribution, which the tools module builds. -->
-    <version.protobuf>4.37.1</version.protobuf>
+    <version.protobuf>${version.protobuf-runtime}</version.protobuf>
   </properties>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId></dependency>

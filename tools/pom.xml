@@ -16,7 +16,7 @@
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.build.timestamp.format>yyyyMMddHHmm.ss</maven.build.timestamp.format>
     <!-- The compatibility tests run older releases, which need this version, on this class path. -->
-    <version.protobuf>4.37.1</version.protobuf>
+    <version.protobuf>${version.protobuf-runtime}</version.protobuf>
   </properties>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-cli</artifactId></dependency>

@@ -20,4 +20,4 @@ ENV JDK_JAVA_OPTIONS="-XX:MaxRAMPercentage=50 -XX:MaxDirectMemorySize=256m -Dsun
 ENV RAFTORAL_DATADIR=/data
 EXPOSE 8080
 # Without a shell, the JVM receives SIGTERM and shuts down gracefully.
-ENTRYPOINT ["java", "--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow", "-jar", "shop.jar"]
+ENTRYPOINT ["java", "--enable-native-access=ALL-UNNAMED", "-jar", "shop.jar"]

@@ -16,10 +16,13 @@
     <module.name>io.raftoral.workflow</module.name>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <empty-javadoc.phase>package</empty-javadoc.phase>
+    <version.protobuf>${version.protobuf-runtime}</version.protobuf>
   </properties>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-client</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-engine</artifactId><scope>runtime</scope></dependency>
+    <!-- Nearer to the application than the version that the implementation is compiled against, so Maven selects it. -->
+    <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><scope>runtime</scope></dependency>
   </dependencies>
   <build>
     <plugins>

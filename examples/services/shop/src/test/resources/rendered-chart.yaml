@@ -378,7 +378,6 @@ spec:
             - java
             - -XX:TieredStopAtLevel=1
             - --enable-native-access=ALL-UNNAMED
-            - --sun-misc-unsafe-memory-access=allow
             - -Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider
             - -Dslf4j.internal.verbosity=WARN
             - -cp
