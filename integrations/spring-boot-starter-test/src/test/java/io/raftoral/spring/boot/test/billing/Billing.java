@@ -22,16 +22,23 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.support.JdbcTransactionManager;
-import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.PutMapping;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.RestController;
 
 /** Bills subscriptions every 30 days, and closes its books every night. */
 @SpringBootApplication
 @EnableTransactionManagement
 public class Billing {
-  /** What a controller calls. */
-  @Service
+  /** The service's HTTP API. */
+  @RestController
+  @RequestMapping("/subscriptions/{id}")
   public static class Subscriptions {
     private final Transactions transactions;
     private final RaftoralClient client;
@@ -42,19 +49,23 @@ public class Billing {
     }
 
     @Transactional
-    public void subscribe(String id, int cents) {
+    @PutMapping
+    public void subscribe(@PathVariable String id, @RequestParam int cents) {
       transactions.start(Subscription::run, id, cents);
     }
 
     @Transactional
-    public void changePrice(String id, String eventId, int cents) {
+    @PostMapping("/price")
+    public void changePrice(
+        @PathVariable String id, @RequestParam String eventId, @RequestParam int cents) {
       transactions
           .with(StartOptions.DEFAULT.withRequestId(eventId))
           .signal(Subscription::changePrice, id, cents);
     }
 
-    public int price(String id) {
-      return client.find(Subscription.class, id).query(Subscription::price);
+    @GetMapping("/price")
+    public String price(@PathVariable String id) {
+      return String.valueOf(client.find(Subscription.class, id).query(Subscription::price));
     }
   }
 

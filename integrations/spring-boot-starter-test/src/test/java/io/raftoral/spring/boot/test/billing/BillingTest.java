@@ -1,7 +1,6 @@
 package io.raftoral.spring.boot.test.billing;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.simulation.junit.FaultPlan;
 import io.raftoral.simulation.junit.SimulatedCluster;
@@ -15,19 +14,35 @@ import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.boot.webmvc.test.autoconfigure.AutoConfigureMockMvc;
 import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.test.web.servlet.assertj.MockMvcTester;
 
-/** The application's beans, outbox and schedules reach the simulated cluster of each test. */
+/** The application's controller, outbox and schedules reach the simulated cluster of each test. */
 @SpringBootTest(properties = "raftoral.transactions.create-tables=true")
 @AutoConfigureRaftoral(injectBuilder = true)
+@AutoConfigureMockMvc
 class BillingTest {
-  @Autowired private Billing.Subscriptions subscriptions;
+  @Autowired private MockMvcTester mvc;
   @Autowired private JdbcClient jdbc;
   @Autowired private Schedules schedules;
 
   @BeforeEach
   void clearTables() {
     jdbc.sql("DELETE FROM invoices; DELETE FROM entries").update();
+  }
+
+  private void subscribe(String id, int cents) {
+    assertThat(mvc.put().uri("/subscriptions/{id}?cents={cents}", id, cents)).hasStatusOk();
+  }
+
+  private void changePrice(String id, String eventId, int cents) {
+    assertThat(mvc.post().uri("/subscriptions/{id}/price?eventId={e}&cents={c}", id, eventId, cents))
+        .hasStatusOk();
+  }
+
+  private void assertPrice(String id, int cents) {
+    assertThat(mvc.get().uri("/subscriptions/{id}/price", id)).hasBodyTextEqualTo("" + cents);
   }
 
   private List<Integer> invoices() {
@@ -45,8 +60,8 @@ class BillingTest {
 
   @RepeatedTest(2)
   void aSubscriptionIsBilledEveryMonth(SimulatedCluster cluster) {
-    subscriptions.subscribe("ann", 900);
-    assertThat(subscriptions.price("ann")).isEqualTo(900);
+    subscribe("ann", 900);
+    assertPrice("ann", 900);
 
     cluster.advance(Duration.ofDays(61));
 
@@ -58,11 +73,12 @@ class BillingTest {
 
   @Test
   void aUsedIdIsRefusedInTheTransaction(SimulatedCluster cluster) {
-    subscriptions.subscribe("ann", 900);
+    subscribe("ann", 900);
     cluster.advance(Duration.ofMinutes(1));
-    subscriptions.subscribe("ann", 900);
+    subscribe("ann", 900);
 
-    assertThatThrownBy(() -> subscriptions.subscribe("ann", 500))
+    assertThat(mvc.put().uri("/subscriptions/ann?cents=500"))
+        .failure()
         .hasMessageContaining("choose another id");
   }
 
@@ -74,10 +90,10 @@ class BillingTest {
           .faults(FaultPlan.fromSeed(seed).without("client"))
           .run(cluster -> {
             schedules.pause("close");
-            subscriptions.subscribe("ann", 900);
+            subscribe("ann", 900);
             cluster.advance(Duration.ofDays(45));
-            subscriptions.changePrice("ann", "event-1", 1200);
-            subscriptions.changePrice("ann", "event-1", 1200);
+            changePrice("ann", "event-1", 1200);
+            changePrice("ann", "event-1", 1200);
             cluster.advance(Duration.ofDays(30));
             cluster.endFaults();
             assertThat(invoices()).containsExactly(900, 1200);
@@ -89,10 +105,10 @@ class BillingTest {
   @RepeatedTest(2)
   void theEmptyNodeServesTheApplicationAfterASimulation(
       RepetitionInfo repetition, SimulatedCluster.Builder builder) {
-    builder.run(_ -> subscriptions.subscribe("ann", 1));
-    subscriptions.subscribe("ann", 100 * repetition.getCurrentRepetition());
+    builder.run(_ -> subscribe("ann", 1));
+    subscribe("ann", 100 * repetition.getCurrentRepetition());
 
-    assertThat(subscriptions.price("ann")).isEqualTo(100 * repetition.getCurrentRepetition());
+    assertPrice("ann", 100 * repetition.getCurrentRepetition());
     assertThat(schedules.describe("close").paused()).isFalse();
   }
 }
