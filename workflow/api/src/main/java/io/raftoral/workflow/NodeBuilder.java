@@ -214,7 +214,7 @@ public final class NodeBuilder {
    * Sets how long an initial member with an empty directory listens for an existing cluster before
    * it helps to create one: zero to one hour. The default is 2 s, or the system property {@code
    * io.raftoral.bootstrapWaitMs}. A sole initial member waits in {@link #start}. Shorten it only in
-   * tests.
+   * tests. For a node without a name, address or peers, the default is zero.
    */
   public NodeBuilder bootstrapWait(Duration wait) {
     bootstrapWait = Objects.requireNonNull(wait, "wait");
@@ -791,7 +791,8 @@ public final class NodeBuilder {
                 avoidSlowNodes,
                 replayCheck,
                 bootstrap,
-                bootstrapWait,
+                // A cluster that has grown needs named nodes, so this one cannot be a lost member.
+                bootstrapWait == null && isAlone() ? Duration.ZERO : bootstrapWait,
                 addressOverrides));
     startedNode = node;
     if (isAlone()) {
