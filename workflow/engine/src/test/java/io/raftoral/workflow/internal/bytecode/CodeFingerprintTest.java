@@ -52,6 +52,13 @@ class CodeFingerprintTest {
   }
 
   @Test
+  void codeInTheUnnamedPackageIncludesItsHelpersButNotTheJdkOrRaftoral() {
+    assertThat(CodeFingerprint.applicationOf("Checkout"))
+        .accepts("Checkout$Order", "Prices", "com/acme/Prices")
+        .rejects("java/lang/String", "jdk/internal/misc/Unsafe", "io/raftoral/workflow/Workflow");
+  }
+
+  @Test
   void aTypeNamedOnlyInSignaturesChangesTheFingerprint() throws Exception {
     for (Class<?> changed : List.of(Shipment.class, Speed.class)) {
       String file = changed.getName().replace('.', '/') + ".class";

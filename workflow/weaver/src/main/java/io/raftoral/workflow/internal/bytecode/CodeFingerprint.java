@@ -12,6 +12,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
@@ -64,14 +65,14 @@ public final class CodeFingerprint {
     String name = type.getName();
     int lambda = name.indexOf("$$Lambda");
     String rootClass = (lambda < 0 ? name : name.substring(0, lambda)).replace('.', '/');
-    String packagePrefix = common(rootClass);
+    Predicate<String> application = applicationOf(rootClass);
     ClassSource source = ClassSource.of(type.getClassLoader());
     CRC32C hash = new CRC32C();
     Set<String> seen = new TreeSet<>(Set.of(rootClass));
     Deque<String> pendingClasses = new ArrayDeque<>(seen);
     while (!pendingClasses.isEmpty()) {
       for (String other : hashAndListReferences(source, pendingClasses.remove(), hash)) {
-        if (other.startsWith(packagePrefix) && seen.size() < MAX_CLASSES && seen.add(other)) {
+        if (application.test(other) && seen.size() < MAX_CLASSES && seen.add(other)) {
           pendingClasses.add(other);
         }
       }
@@ -106,10 +107,16 @@ public final class CodeFingerprint {
     return names;
   }
 
-  /** Returns the package prefix of the application's classes. */
-  static String common(String name) {
+  /**
+   * Matches the classes of a class's application. For a class in the unnamed package, these are all
+   * except the JDK's and Raftoral's.
+   */
+  static Predicate<String> applicationOf(String name) {
     String[] names = name.split("/", -1);
     int count = Math.min(PREFIX_SEGMENTS, names.length - 1);
-    return count == 0 ? "" : String.join("/", Arrays.copyOf(names, count)) + "/";
+    String prefix = String.join("/", Arrays.copyOf(names, count)) + "/";
+    return count == 0
+        ? each -> !ClassIndex.isPlatform(each) && !each.startsWith("io/raftoral/")
+        : each -> each.startsWith(prefix);
   }
 }

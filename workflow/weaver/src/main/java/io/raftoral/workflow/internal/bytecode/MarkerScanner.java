@@ -35,6 +35,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -81,7 +82,7 @@ public final class MarkerScanner {
   private final ClassSource source;
   private final String root;
   private final Set<String> lineage = new HashSet<>();
-  private final String applicationPrefix;
+  private final Predicate<String> application;
   private final Map<String, Optional<ClassModel>> classes = new HashMap<>();
   private final Set<String> visited = new HashSet<>();
   private final Deque<MethodModel> pending = new ArrayDeque<>();
@@ -92,7 +93,7 @@ public final class MarkerScanner {
   private MarkerScanner(Class<?> type) {
     source = ClassSource.of(type.getClassLoader());
     root = LambdaSites.hostName(type).replace('.', '/');
-    applicationPrefix = CodeFingerprint.common(root);
+    application = CodeFingerprint.applicationOf(root);
     lineage.add(root);
     for (Class<?> each = type.getSuperclass();
         each != null && each.getClassLoader() != null;
@@ -354,7 +355,7 @@ public final class MarkerScanner {
 
   private Optional<ClassModel> load(String name) {
     if (!classes.containsKey(name)
-        && (name.startsWith(applicationPrefix) || lineage.contains(name))
+        && (application.test(name) || lineage.contains(name))
         && classes.size() < MAX_CLASSES) {
       classes.put(
           name, parse(name).filter(model -> lineage.contains(name) || !isWorkflowClass(model)));
