@@ -4,6 +4,7 @@ import io.raftoral.cli.command.BackupCommand;
 import io.raftoral.cli.command.CertsCommand;
 import io.raftoral.cli.command.ClientCommands;
 import io.raftoral.cli.command.CommandFailures;
+import io.raftoral.cli.command.CommandGroup;
 import io.raftoral.cli.command.ConsoleCommand;
 import io.raftoral.cli.command.DurationArgument;
 import io.raftoral.cli.command.ExitCode;
@@ -15,6 +16,7 @@ import io.raftoral.cli.command.RestoreCommand;
 import io.raftoral.cli.text.Screen;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.ServiceLoader;
@@ -62,8 +64,13 @@ public final class RaftoralCli {
 
   /** Runs one command, and returns its {@link ExitCode}. */
   public int run(String... args) {
-    CommandLine root = commandLine();
-    if (args.length > 0 && omittedCommands(root).contains(args[0])) {
+    if (args.length == 1 && args[0].equals("--version")) {
+      // Needs no command tree.
+      screen.out().println(new Version().getVersion()[0]);
+      screen.out().flush();
+      return ExitCode.OK;
+    }
+    if (args.length > 0 && omittedCommands().contains(args[0])) {
       screen
           .err()
           .printf(
@@ -73,29 +80,14 @@ public final class RaftoralCli {
       screen.err().flush();
       return ExitCode.USAGE;
     }
-    return root.execute(args);
+    return commandLine(args).execute(args);
   }
 
-  /** Builds the command tree and its shared settings. */
-  CommandLine commandLine() {
+  /** Builds the part of the command tree that the arguments need, and its shared settings. */
+  CommandLine commandLine(String... args) {
     CommandFailures failures = new CommandFailures(screen);
-    CommandLine root =
-        new CommandLine(new Root())
-            .addSubcommand(ClientCommands.workflow(screen, environment))
-            .addSubcommand(ClientCommands.schedule(screen, environment))
-            .addSubcommand(ClientCommands.queue(screen, environment))
-            .addSubcommand(ClientCommands.task(screen, environment))
-            .addSubcommand(ClientCommands.cluster(screen, environment))
-            .addSubcommand(new ConsoleCommand(screen, environment))
-            .addSubcommand(new CertsCommand(screen))
-            .addSubcommand(new InspectCommand(screen))
-            .addSubcommand(new BackupCommand(screen, environment))
-            .addSubcommand(new RestoreCommand(screen))
-            .addSubcommand(new RecoveryCommands(screen, environment).tree());
-    for (CommandProvider provider : providers) {
-      provider.commands(screen).forEach(root::addSubcommand);
-    }
-    root.getCommandSpec().usageMessage().footer("", EXIT_CODES, hints(omittedCommands(root)));
+    CommandLine root = new Root().tree(List.of(args));
+    root.getCommandSpec().usageMessage().footer("", EXIT_CODES, hints(omittedCommands()));
     // These settings apply only to the subcommands that have already been added.
     return root.registerConverter(Path.class, new PathArgument())
         .registerConverter(Duration.class, new DurationArgument())
@@ -109,10 +101,8 @@ public final class RaftoralCli {
         .setExecutionExceptionHandler(failures::onExecution);
   }
 
-  private static List<String> omittedCommands(CommandLine root) {
-    return DEVELOPMENT_COMMANDS.stream()
-        .filter(name -> !root.getSubcommands().containsKey(name))
-        .toList();
+  private List<String> omittedCommands() {
+    return providers.iterator().hasNext() ? List.of() : DEVELOPMENT_COMMANDS;
   }
 
   private static String hints(List<String> omittedCommands) {
@@ -137,7 +127,20 @@ public final class RaftoralCli {
       mixinStandardHelpOptions = true,
       versionProvider = Version.class,
       synopsisSubcommandLabel = "COMMAND")
-  private static final class Root extends ClientCommands.Group {}
+  private final class Root extends CommandGroup {
+    @Override
+    protected List<Object> subcommands() {
+      List<Object> commands = new ArrayList<>(new ClientCommands(screen, environment).groups());
+      commands.add(new ConsoleCommand(screen, environment));
+      commands.add(new CertsCommand(screen));
+      commands.add(new InspectCommand(screen));
+      commands.add(new BackupCommand(screen, environment));
+      commands.add(new RestoreCommand(screen));
+      commands.add(new RecoveryCommands(screen, environment));
+      providers.forEach(provider -> commands.addAll(provider.commands(screen)));
+      return commands;
+    }
+  }
 
   /** Reads the version from the jar's manifest, or uses a constant if there is none. */
   static final class Version implements CommandLine.IVersionProvider {

@@ -62,6 +62,23 @@ class RaftoralCliTest {
             .commandLine());
   }
 
+  @Test
+  void onlyTheNamedCommandIsBuiltAndItsHelpIsThatOfTheWholeTree() {
+    RaftoralCli cli =
+        new RaftoralCli(Screen.plain(new PrintWriter(out), new PrintWriter(err)), Map.of());
+    CommandLine workflow = cli.commandLine().getSubcommands().get("workflow");
+
+    assertThat(workflow.getSubcommands())
+        .containsKeys("start", "describe")
+        .allSatisfy((name, whole) -> {
+          CommandLine root = cli.commandLine("workflow", name, "list");
+          assertThat(root.getSubcommands()).containsOnlyKeys("workflow");
+          Map<String, CommandLine> built = root.getSubcommands().get("workflow").getSubcommands();
+          assertThat(built).containsOnlyKeys(name);
+          assertThat(built.get(name).getUsageMessage()).isEqualTo(whole.getUsageMessage());
+        });
+  }
+
   /** A list of commands shows the first line of each description. */
   private static void assertSummaries(CommandLine command) {
     for (CommandLine each : command.getSubcommands().values()) {

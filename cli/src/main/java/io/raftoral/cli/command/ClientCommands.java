@@ -1,119 +1,32 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
+import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
-/** Builds the groups of commands that connect to a cluster. */
+/** The groups of commands that connect to a cluster. */
 public final class ClientCommands {
-  private ClientCommands() {}
+  private final Screen screen;
+  private final Map<String, String> environment;
 
-  /** {@code workflow} and its subcommands. */
-  public static CommandLine workflow(Screen screen, Map<String, String> environment) {
-    return new CommandLine(new WorkflowGroup())
-        .addSubcommand(new StartCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ResultCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new SendCommand.Signal(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new SendCommand.Update(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new QueryCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new EndCommand.Cancel(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new EndCommand.Terminate(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new LoadCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new DescribeCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ListCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new FailingCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new HistoryCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ExportCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new StepCommand.RetryStep(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new RetryStepsCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new StepCommand.FailStep(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new RetryStepsCommand.FailSteps(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new PauseTypeCommand.Pause(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new PauseTypeCommand.Resume(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new CompleteStepCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new RestartCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new DeleteRunCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new EraseCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ReplicasCommand.Show(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ReplicasCommand.Retry(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ReplicasCommand.Skip(screen, new ConnectionOptions(environment)));
+  public ClientCommands(Screen screen, Map<String, String> environment) {
+    this.screen = screen;
+    this.environment = environment;
   }
 
-  /** {@code schedule} and its subcommands. */
-  public static CommandLine schedule(Screen screen, Map<String, String> environment) {
-    return new CommandLine(new ScheduleGroup())
-        .addSubcommand(new CreateScheduleCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ListSchedulesCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new DescribeScheduleCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ChangeScheduleCommand.Pause(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ChangeScheduleCommand.Resume(screen, new ConnectionOptions(environment)))
-        .addSubcommand(
-            new ChangeScheduleCommand.Trigger(screen, new ConnectionOptions(environment)))
-        .addSubcommand(
-            new ChangeScheduleCommand.Backfill(screen, new ConnectionOptions(environment)))
-        .addSubcommand(
-            new ChangeScheduleCommand.Delete(screen, new ConnectionOptions(environment)));
+  /** Returns the groups, in the order of the help. */
+  public List<CommandGroup> groups() {
+    return List.of(
+        new WorkflowGroup(),
+        new ScheduleGroup(),
+        new QueueGroup(),
+        new TaskGroup(),
+        new ClusterGroup());
   }
 
-  /** {@code queue} and its subcommands. */
-  public static CommandLine queue(Screen screen, Map<String, String> environment) {
-    return new CommandLine(new QueueGroup())
-        .addSubcommand(new PutQueueCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ListQueuesCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new DescribeQueueCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ChangeQueueCommand.Pause(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ChangeQueueCommand.Resume(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ChangeQueueCommand.Drain(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new PurgeQueueCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ChangeQueueCommand.Delete(screen, new ConnectionOptions(environment)));
-  }
-
-  /** {@code task} and its subcommands. */
-  public static CommandLine task(Screen screen, Map<String, String> environment) {
-    return new CommandLine(new TaskGroup())
-        .addSubcommand(new ListTasksCommand(screen, new ConnectionOptions(environment)));
-  }
-
-  /** {@code cluster} and its subcommands. */
-  public static CommandLine cluster(Screen screen, Map<String, String> environment) {
-    return new CommandLine(new ClusterGroup())
-        .addSubcommand(new StatusCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new KeyUsageCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(
-            new ChangeClusterCommand.AcceptBuild(screen, new ConnectionOptions(environment)))
-        .addSubcommand(
-            new ChangeClusterCommand.AcceptChange(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ChangeClusterCommand.Add(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ChangeClusterCommand.Drain(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ChangeClusterCommand.Undrain(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ChangeClusterCommand.Move(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ChangeClusterCommand.Promote(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ChangeClusterCommand.Remove(screen, new ConnectionOptions(environment)))
-        .addSubcommand(
-            new ChangeClusterCommand.DetachExporter(screen, new ConnectionOptions(environment)))
-        .addSubcommand(
-            new ChangeClusterCommand.AttachExporter(screen, new ConnectionOptions(environment)))
-        .addSubcommand(
-            new ChangeClusterCommand.SkipExport(screen, new ConnectionOptions(environment)));
-  }
-
-  /** A command that only groups subcommands. Running it without one is a usage error. */
-  public abstract static class Group implements Runnable {
-    @Spec private @Nullable CommandSpec spec;
-
-    @Override
-    public void run() {
-      CommandSpec command = Objects.requireNonNull(spec, "picocli sets this");
-      throw new ParameterException(
-          command.commandLine(),
-          "missing command: " + String.join(", ", command.subcommands().keySet()));
-    }
+  private ConnectionOptions connection() {
+    return new ConnectionOptions(environment);
   }
 
   @Command(
@@ -121,33 +34,113 @@ public final class ClientCommands {
       description = "Manage workflows: start, signal, query and repair them.",
       synopsisSubcommandLabel = "COMMAND",
       mixinStandardHelpOptions = true)
-  private static final class WorkflowGroup extends Group {}
+  private final class WorkflowGroup extends CommandGroup {
+    @Override
+    protected List<Object> subcommands() {
+      return List.of(
+          new StartCommand(screen, connection()),
+          new ResultCommand(screen, connection()),
+          new SendCommand.Signal(screen, connection()),
+          new SendCommand.Update(screen, connection()),
+          new QueryCommand(screen, connection()),
+          new EndCommand.Cancel(screen, connection()),
+          new EndCommand.Terminate(screen, connection()),
+          new LoadCommand(screen, connection()),
+          new DescribeCommand(screen, connection()),
+          new ListCommand(screen, connection()),
+          new FailingCommand(screen, connection()),
+          new HistoryCommand(screen, connection()),
+          new ExportCommand(screen, connection()),
+          new StepCommand.RetryStep(screen, connection()),
+          new RetryStepsCommand(screen, connection()),
+          new StepCommand.FailStep(screen, connection()),
+          new RetryStepsCommand.FailSteps(screen, connection()),
+          new PauseTypeCommand.Pause(screen, connection()),
+          new PauseTypeCommand.Resume(screen, connection()),
+          new CompleteStepCommand(screen, connection()),
+          new RestartCommand(screen, connection()),
+          new DeleteRunCommand(screen, connection()),
+          new EraseCommand(screen, connection()),
+          new ReplicasCommand.Show(screen, connection()),
+          new ReplicasCommand.Retry(screen, connection()),
+          new ReplicasCommand.Skip(screen, connection()));
+    }
+  }
 
   @Command(
       name = "schedule",
       description = "Manage schedules, which start workflows by cron expression or interval.",
       synopsisSubcommandLabel = "COMMAND",
       mixinStandardHelpOptions = true)
-  private static final class ScheduleGroup extends Group {}
+  private final class ScheduleGroup extends CommandGroup {
+    @Override
+    protected List<Object> subcommands() {
+      return List.of(
+          new CreateScheduleCommand(screen, connection()),
+          new ListSchedulesCommand(screen, connection()),
+          new DescribeScheduleCommand(screen, connection()),
+          new ChangeScheduleCommand.Pause(screen, connection()),
+          new ChangeScheduleCommand.Resume(screen, connection()),
+          new ChangeScheduleCommand.Trigger(screen, connection()),
+          new ChangeScheduleCommand.Backfill(screen, connection()),
+          new ChangeScheduleCommand.Delete(screen, connection()));
+    }
+  }
 
   @Command(
       name = "queue",
       description = "Manage queues, which enforce cluster-wide concurrency and rate limits.",
       synopsisSubcommandLabel = "COMMAND",
       mixinStandardHelpOptions = true)
-  private static final class QueueGroup extends Group {}
+  private final class QueueGroup extends CommandGroup {
+    @Override
+    protected List<Object> subcommands() {
+      return List.of(
+          new PutQueueCommand(screen, connection()),
+          new ListQueuesCommand(screen, connection()),
+          new DescribeQueueCommand(screen, connection()),
+          new ChangeQueueCommand.Pause(screen, connection()),
+          new ChangeQueueCommand.Resume(screen, connection()),
+          new ChangeQueueCommand.Drain(screen, connection()),
+          new PurgeQueueCommand(screen, connection()),
+          new ChangeQueueCommand.Delete(screen, connection()));
+    }
+  }
 
   @Command(
       name = "task",
       description = "Show open tasks and connected workers.",
       synopsisSubcommandLabel = "COMMAND",
       mixinStandardHelpOptions = true)
-  private static final class TaskGroup extends Group {}
+  private final class TaskGroup extends CommandGroup {
+    @Override
+    protected List<Object> subcommands() {
+      return List.of(new ListTasksCommand(screen, connection()));
+    }
+  }
 
   @Command(
       name = "cluster",
       description = "Show cluster status and manage membership.",
       synopsisSubcommandLabel = "COMMAND",
       mixinStandardHelpOptions = true)
-  private static final class ClusterGroup extends Group {}
+  private final class ClusterGroup extends CommandGroup {
+    @Override
+    protected List<Object> subcommands() {
+      return List.of(
+          new StatusCommand(screen, connection()),
+          new KeyUsageCommand(screen, connection()),
+          new ChangeClusterCommand.AcceptBuild(screen, connection()),
+          new ChangeClusterCommand.AcceptChange(screen, connection()),
+          new ChangeClusterCommand.Add(screen, connection()),
+          new ChangeClusterCommand.Drain(screen, connection()),
+          new ChangeClusterCommand.Undrain(screen, connection()),
+          new ChangeClusterCommand.Move(screen, connection()),
+          new ChangeClusterCommand.Promote(screen, connection()),
+          new ChangeClusterCommand.Remove(screen, connection()),
+          new ChangeClusterCommand.DetachExporter(screen, connection()),
+          new ChangeClusterCommand.AttachExporter(screen, connection()),
+          new ChangeClusterCommand.SkipExport(screen, connection()));
+    }
+  }
 }

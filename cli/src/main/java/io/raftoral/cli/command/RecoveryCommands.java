@@ -26,7 +26,6 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -37,7 +36,7 @@ import picocli.CommandLine.Parameters;
     name = "recovery",
     description = "Review and resume workflows after a restore.",
     mixinStandardHelpOptions = true)
-public final class RecoveryCommands extends ClientCommands.Group {
+public final class RecoveryCommands extends CommandGroup {
   private final Screen screen;
   private final Map<String, String> environment;
 
@@ -46,16 +45,16 @@ public final class RecoveryCommands extends ClientCommands.Group {
     this.environment = environment;
   }
 
-  /** Returns this command with its subcommands. */
-  public CommandLine tree() {
-    return new CommandLine(this)
-        .addSubcommand(new Status())
-        .addSubcommand(new ReconcileCommand(screen, environment))
-        .addSubcommand(new Held())
-        .addSubcommand(new Messages())
-        .addSubcommand(new Resume())
-        .addSubcommand(new ResolveCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new Confirm());
+  @Override
+  protected List<Object> subcommands() {
+    return List.of(
+        new Status(),
+        new ReconcileCommand(screen, environment),
+        new Held(),
+        new Messages(),
+        new Resume(),
+        new ResolveCommand(screen, new ConnectionOptions(environment)),
+        new Confirm());
   }
 
   /** Whether a held run would time out as soon as it is resumed. */
