@@ -1,8 +1,7 @@
 package io.raftoral.examples.manual;
 
-import io.raftoral.examples.fulfilment.Fulfilment;
-import io.raftoral.examples.fulfilment.Fulfilment.Shop;
-import io.raftoral.examples.fulfilment.Shipment;
+import io.raftoral.examples.manual.checkout.Checkout;
+import io.raftoral.examples.manual.checkout.Checkout.Shop;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.Replayer;
@@ -18,16 +17,14 @@ interface ProductionPage {
             .peers(peers)
             .dataDir(Path.of("/var/lib/shop"))
             .tls(Path.of("certs"))
-            .register(Fulfilment.class, shop)
-            .register(Shipment.class, shop)
+            .register(Checkout.class, shop)
             .start();
     Runtime.getRuntime().addShutdownHook(new Thread(node::close));
   }
 
   default void replay(Shop shop) {
     Replayer.ofBackup(Path.of("production.backup"))
-        .register(Fulfilment.class, shop)
-        .register(Shipment.class, shop)
+        .register(Checkout.class, shop)
         .assertCompatible();
   }
 }

@@ -1,18 +1,9 @@
 package io.raftoral.examples.manual;
 
-import io.raftoral.examples.fulfilment.Fulfilment;
-import io.raftoral.examples.fulfilment.Fulfilment.Order;
-import io.raftoral.examples.samples.CardDeclinedException;
-import io.raftoral.examples.samples.Cleanup;
+import io.raftoral.examples.manual.checkout.Checkout.Order;
 import io.raftoral.workflow.ChildWorkflow;
-import io.raftoral.workflow.ClientCall;
-import io.raftoral.workflow.ClientInterceptor;
-import io.raftoral.workflow.ClientOptions;
-import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.IdReuse;
-import io.raftoral.workflow.InterceptedRun;
 import io.raftoral.workflow.NodeBuilder;
-import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RunFilter;
@@ -23,11 +14,9 @@ import io.raftoral.workflow.Schedules;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.VariableCondition.Comparison;
 import io.raftoral.workflow.Workflow;
-import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
-import io.raftoral.workflow.annotation.SideEffectDefaults;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
 import io.raftoral.workflow.annotation.WorkflowSchedule;
@@ -36,17 +25,10 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.MDC;
 
 /** The examples of docs/workflows.md and its topic pages. */
 interface WorkflowsPage {
-
-  record Parcel(String id) {}
 
   /** The methods of Kafka's class that the examples use; the build does not depend on Kafka. */
   interface ConsumerRecord<K, V> {
@@ -59,12 +41,6 @@ interface WorkflowsPage {
     K key();
 
     V value();
-  }
-
-  interface KafkaConsumer<K, V> {
-    Iterable<ConsumerRecord<K, V>> poll(Duration timeout);
-
-    void commitSync();
   }
 
   @DistributedWorkflow
@@ -124,17 +100,6 @@ interface WorkflowsPage {
 
   void use(String result);
 
-  @SuppressWarnings("LoopConditionChecker") // In the manual, running stands for a volatile field.
-  default void consume(
-      RaftoralClient client, KafkaConsumer<String, Order> consumer, boolean running) {
-    while (running) {
-      for (ConsumerRecord<String, Order> message : consumer.poll(Duration.ofSeconds(1))) {
-        client.start(Fulfilment::run, "order-" + message.value().id(), message.value());
-      }
-      consumer.commitSync();
-    }
-  }
-
   static void signalWithStart(RaftoralClient client, ConsumerRecord<String, String> message) {
     String requestId = message.topic() + "-" + message.partition() + "-" + message.offset();
     client
@@ -154,13 +119,6 @@ interface WorkflowsPage {
   private long copyFile(String source) {
     long from = Workflow.progress().last(Long.class).orElse(0L);
     return copy(source, from, Workflow.progress()::report);
-  }
-
-  @DistributedWorkflow
-  class Dispatch {
-    public void run(String orderId, Parcel parcel) {
-      Workflow.find(Checkout.class, orderId).signal(Checkout::shipped, parcel);
-    }
   }
 
   @DistributedWorkflow
@@ -184,21 +142,6 @@ interface WorkflowsPage {
     return items;
   }
 
-  @DistributedWorkflow(name = "ShippedCheckout")
-  class Checkout {
-    @Replicated private String parcelId = "";
-
-    public String run() {
-      Workflow.await(() -> !parcelId.isEmpty());
-      return parcelId;
-    }
-
-    @Signal
-    public void shipped(Parcel parcel) {
-      parcelId = parcel.id();
-    }
-  }
-
   default List<Integer> branches() {
     List<Integer> prices = Workflow.all(List.of(this::hotelPrice, this::flightPrice));
     return prices;
@@ -211,7 +154,7 @@ interface WorkflowsPage {
     for (ChildWorkflow<String> part : parts) use(part.result());
   }
 
-  default void schedule(RaftoralClient client, String input, Instant monday, Instant friday) {
+  default void schedule(RaftoralClient client, String input) {
     Schedules schedules = client.schedules();
     ScheduleOptions options = ScheduleOptions.DEFAULT.withRunTimeout(Duration.ofHours(4));
     schedules.put(
@@ -220,20 +163,6 @@ interface WorkflowsPage {
         Report::run,
         input,
         options);
-    schedules.put(
-        "cleanup",
-        ScheduleTiming.every(Duration.ofHours(6)),
-        Cleanup::run,
-        36,
-        options.withOverlap(OverlapPolicy.SKIP));
-    schedules.backfill("report", monday, friday);
-    Instant start = Instant.parse("2027-01-04T09:00:00Z");
-    schedules.put(
-        "trial",
-        ScheduleTiming.every(Duration.ofDays(7)),
-        Report::run,
-        input,
-        options.withStart(start).withEnd(start.plus(Duration.ofDays(28))));
   }
 
   default void list(RaftoralClient client) {
@@ -264,71 +193,5 @@ interface WorkflowsPage {
         .retention(RunStatus.FAILED, Duration.ofDays(30))
         .retention("Heartbeat", Duration.ofHours(1))
         .retention("Payment", RunStatus.FAILED, Duration.ofDays(365));
-  }
-
-  default CompletableFuture<String> startAsynchronously(RaftoralClient client, Order order) {
-    CompletableFuture<String> receipt =
-        client
-            .startAsync(Fulfilment::run, "order-42", order)
-            .thenCompose(run -> run.resultAsync(Duration.ofMinutes(5)));
-    return receipt;
-  }
-
-  final class Tenant {
-    private static final ScopedValue<String> CURRENT = ScopedValue.newInstance();
-
-    private Tenant() {}
-
-    static String current() {
-      return CURRENT.get();
-    }
-
-    static <T extends @Nullable Object> T with(@Nullable String tenant, Callable<T> code)
-        throws Exception {
-      return tenant == null ? code.call() : ScopedValue.where(CURRENT, tenant).call(code::call);
-    }
-  }
-
-  @SuppressWarnings(
-      "NullAway") // The page omits the nullness bounds, which applications do not need.
-  final class Tenants implements ClientInterceptor, WorkflowInterceptor {
-    @Override
-    public <T> T intercept(ClientCall call, Supplier<T> next) {
-      if (!call.headers().containsKey("tenant")) {
-        call.header("tenant", Tenant.current());
-      }
-      return next.get();
-    }
-
-    @Override
-    public <T> T effect(EffectContext effect, Callable<T> attempt) throws Exception {
-      return Tenant.with(effect.headers().get("tenant"), attempt);
-    }
-
-    @Override
-    public <T> T run(InterceptedRun run, Callable<T> code) throws Exception {
-      MDC.put("workflow", run.workflowId());
-      try {
-        return code.call();
-      } finally {
-        MDC.remove("workflow");
-      }
-    }
-  }
-
-  default List<Object> intercept(Tenants tenants, List<String> addresses) {
-    NodeBuilder builder = Raftoral.node("n1").interceptor(tenants).clientInterceptor(tenants);
-    RaftoralClient client =
-        RaftoralClient.connect(ClientOptions.of(addresses).withInterceptor(tenants));
-    return List.of(builder, client);
-  }
-
-  @SideEffectDefaults(timeout = "30s", notOn = CardDeclinedException.class)
-  interface Payments {
-    @SideEffect
-    String charge(String order);
-
-    @SideEffect(timeout = "2m", finishOnCancel = false)
-    String statement(String month);
   }
 }
