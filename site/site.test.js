@@ -8,10 +8,10 @@ import { BASE, TARGET, listFiles, read, sitePath } from './repository.js';
 
 const SITE = `http://localhost${BASE}`;
 const SEARCHES = {
-  'how do I set a run timeout': 'docs/run-states.html',
+  'how do I set a run timeout': 'docs/workflows.html',
   'idempotency key': 'docs/side-effects.html',
   'payment provider is down': 'docs/runbook.html',
-  'breakpoint does not stop': 'docs/debugging.html',
+  'breakpoint does not stop': 'docs/testing.html',
   'replace a failed node': 'docs/failover.html',
   'upgrade raftoral': 'docs/compatibility.html#upgrad',
   'raftoral cluster drain': 'docs/failover.html',

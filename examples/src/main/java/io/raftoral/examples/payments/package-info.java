@@ -1,5 +1,5 @@
 /**
- * The README's workflow, and an HTTP client for the payment provider that it calls. The package
+ * A payment workflow, and an HTTP client for the payment provider that it calls. The package
  * uses only the public API, and can be copied as a whole. See docs/calling-services.md.
  */
 @NullMarked

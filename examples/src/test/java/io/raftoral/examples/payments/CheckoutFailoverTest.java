@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the README's node three times, and stops the owner while the provider is confirming. */
+/** Runs three nodes, and stops the owner while the provider is confirming. */
 @Timeout(180)
 class CheckoutFailoverTest {
   private static final Duration PATIENCE = Duration.ofMinutes(1);

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the README's workflow in virtual time, with real HTTP requests to the payment server. */
+/** Runs the workflow in virtual time, with real HTTP requests to the payment server. */
 class CheckoutTest {
   private static final String ID = "order-42";
   private static final String PAYMENT = "pi_1";

@@ -5,7 +5,7 @@ import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
 import java.util.List;
 
-/** {@link CardCheckout} in the plain API, for docs/annotations.md#the-plain-api. */
+/** {@link CardCheckout} in the plain API, for docs/annotations.md. */
 final class PlainCheckout {
   private PlainCheckout() {}
 
