@@ -1,6 +1,7 @@
 package io.raftoral.raft.driver;
 
 import java.time.Duration;
+import java.util.function.Consumer;
 
 /**
  * The configuration of a node's {@link RaftDriver}, which applies to all of its groups.
@@ -141,110 +142,85 @@ public record DriverConfig(
 
     /** Returns a copy with the given limits on each group's proposals in the inbox. */
     public DriverLimits withProposals(int maxProposals, long maxProposalBytes) {
-      return new DriverLimits(
-          maxInputsPerPump,
-          maxPeerMessages,
-          maxPeerBytes,
-          maxProposals,
-          maxProposalBytes,
-          maxReads,
-          (int) Math.min(maxCommandBytes, maxProposalBytes),
-          maxEntryBytes,
-          maxWritesInFlight,
-          maxWriteBytes,
-          maxApplyBatchBytes,
-          maxApplyLagBytes);
+      return copyWith(draft -> {
+        draft.maxProposals = maxProposals;
+        draft.maxProposalBytes = maxProposalBytes;
+        draft.maxCommandBytes = (int) Math.min(maxCommandBytes, maxProposalBytes);
+      });
     }
 
     /** Returns a copy with the given limits on peer messages in the inbox. */
     public DriverLimits withPeers(int maxPeerMessages, long maxPeerBytes) {
-      return new DriverLimits(
-          maxInputsPerPump,
-          maxPeerMessages,
-          maxPeerBytes,
-          maxProposals,
-          maxProposalBytes,
-          maxReads,
-          maxCommandBytes,
-          maxEntryBytes,
-          maxWritesInFlight,
-          maxWriteBytes,
-          maxApplyBatchBytes,
-          maxApplyLagBytes);
+      return copyWith(draft -> {
+        draft.maxPeerMessages = maxPeerMessages;
+        draft.maxPeerBytes = maxPeerBytes;
+      });
     }
 
     /** Returns a copy with the given limit on unconfirmed reads. */
     public DriverLimits withReads(int maxReads) {
-      return new DriverLimits(
-          maxInputsPerPump,
-          maxPeerMessages,
-          maxPeerBytes,
-          maxProposals,
-          maxProposalBytes,
-          maxReads,
-          maxCommandBytes,
-          maxEntryBytes,
-          maxWritesInFlight,
-          maxWriteBytes,
-          maxApplyBatchBytes,
-          maxApplyLagBytes);
+      return copyWith(draft -> draft.maxReads = maxReads);
     }
 
     /** Returns a copy with the given size up to which commands are batched into one entry. */
     public DriverLimits withEntryBytes(int maxEntryBytes) {
-      return new DriverLimits(
-          maxInputsPerPump,
-          maxPeerMessages,
-          maxPeerBytes,
-          maxProposals,
-          maxProposalBytes,
-          maxReads,
-          maxCommandBytes,
-          maxEntryBytes,
-          maxWritesInFlight,
-          maxWriteBytes,
-          maxApplyBatchBytes,
-          maxApplyLagBytes);
+      return copyWith(draft -> draft.maxEntryBytes = maxEntryBytes);
     }
 
     /** Returns a copy with the given limits on the number and size of outstanding log writes. */
     public DriverLimits withWrites(int maxWritesInFlight, long maxWriteBytes) {
-      return new DriverLimits(
-          maxInputsPerPump,
-          maxPeerMessages,
-          maxPeerBytes,
-          maxProposals,
-          maxProposalBytes,
-          maxReads,
-          maxCommandBytes,
-          maxEntryBytes,
-          maxWritesInFlight,
-          maxWriteBytes,
-          maxApplyBatchBytes,
-          maxApplyLagBytes);
+      return copyWith(draft -> {
+        draft.maxWritesInFlight = maxWritesInFlight;
+        draft.maxWriteBytes = maxWriteBytes;
+      });
     }
 
     /** Returns a copy with the given limits on apply batch size and apply lag. */
     public DriverLimits withApply(long maxApplyBatchBytes, long maxApplyLagBytes) {
-      return new DriverLimits(
-          maxInputsPerPump,
-          maxPeerMessages,
-          maxPeerBytes,
-          maxProposals,
-          maxProposalBytes,
-          maxReads,
-          maxCommandBytes,
-          maxEntryBytes,
-          maxWritesInFlight,
-          maxWriteBytes,
-          maxApplyBatchBytes,
-          maxApplyLagBytes);
+      return copyWith(draft -> {
+        draft.maxApplyBatchBytes = maxApplyBatchBytes;
+        draft.maxApplyLagBytes = maxApplyLagBytes;
+      });
     }
 
     private static void positive(String name, long value) {
       if (value <= 0) {
         throw new IllegalArgumentException(name + " must be positive, but is " + value);
       }
+    }
+
+    private DriverLimits copyWith(Consumer<Draft> change) {
+      Draft draft = new Draft();
+      change.accept(draft);
+      return new DriverLimits(
+          draft.maxInputsPerPump,
+          draft.maxPeerMessages,
+          draft.maxPeerBytes,
+          draft.maxProposals,
+          draft.maxProposalBytes,
+          draft.maxReads,
+          draft.maxCommandBytes,
+          draft.maxEntryBytes,
+          draft.maxWritesInFlight,
+          draft.maxWriteBytes,
+          draft.maxApplyBatchBytes,
+          draft.maxApplyLagBytes);
+    }
+
+    /** A mutable copy of the components, so that a change names only those that differ. */
+    private final class Draft {
+      int maxInputsPerPump = DriverLimits.this.maxInputsPerPump;
+      int maxPeerMessages = DriverLimits.this.maxPeerMessages;
+      long maxPeerBytes = DriverLimits.this.maxPeerBytes;
+      int maxProposals = DriverLimits.this.maxProposals;
+      long maxProposalBytes = DriverLimits.this.maxProposalBytes;
+      int maxReads = DriverLimits.this.maxReads;
+      int maxCommandBytes = DriverLimits.this.maxCommandBytes;
+      int maxEntryBytes = DriverLimits.this.maxEntryBytes;
+      int maxWritesInFlight = DriverLimits.this.maxWritesInFlight;
+      long maxWriteBytes = DriverLimits.this.maxWriteBytes;
+      long maxApplyBatchBytes = DriverLimits.this.maxApplyBatchBytes;
+      long maxApplyLagBytes = DriverLimits.this.maxApplyLagBytes;
     }
   }
 

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.annotation.Nulls;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -258,118 +259,71 @@ public record SimPlan(
 
     /** Returns a copy with other numbers of clients and operations. */
     public Workload limited(int newClients, int newOperations) {
-      return new Workload(
-          newClients,
-          newOperations,
-          thinkMs,
-          keys,
-          readPercent,
-          valueBytes,
-          workflows,
-          schedules,
-          retentionMs,
-          questions,
-          queued,
-          owners);
+      return copyWith(draft -> {
+        draft.clients = newClients;
+        draft.operations = newOperations;
+      });
     }
 
     public Workload withWorkflows(int newWorkflows) {
-      return new Workload(
-          clients,
-          operations,
-          thinkMs,
-          keys,
-          readPercent,
-          valueBytes,
-          newWorkflows,
-          schedules,
-          retentionMs,
-          questions,
-          queued,
-          owners);
+      return copyWith(draft -> draft.workflows = newWorkflows);
     }
 
     public Workload withSchedules(int newSchedules) {
-      return new Workload(
-          clients,
-          operations,
-          thinkMs,
-          keys,
-          readPercent,
-          valueBytes,
-          workflows,
-          newSchedules,
-          retentionMs,
-          questions,
-          queued,
-          owners);
+      return copyWith(draft -> draft.schedules = newSchedules);
     }
 
     /** Returns a copy with another retention; 0 keeps finished runs forever. */
     public Workload withRetentionMs(long newRetentionMs) {
-      return new Workload(
-          clients,
-          operations,
-          thinkMs,
-          keys,
-          readPercent,
-          valueBytes,
-          workflows,
-          schedules,
-          newRetentionMs,
-          questions,
-          queued,
-          owners);
+      return copyWith(draft -> draft.retentionMs = newRetentionMs);
     }
 
     /** Returns a copy with another number of liveness probes; 0 runs all. */
     public Workload withQuestions(int newQuestions) {
-      return new Workload(
-          clients,
-          operations,
-          thinkMs,
-          keys,
-          readPercent,
-          valueBytes,
-          workflows,
-          schedules,
-          retentionMs,
-          newQuestions,
-          queued,
-          owners);
+      return copyWith(draft -> draft.questions = newQuestions);
     }
 
     public Workload withQueued(int newQueued) {
-      return new Workload(
-          clients,
-          operations,
-          thinkMs,
-          keys,
-          readPercent,
-          valueBytes,
-          workflows,
-          schedules,
-          retentionMs,
-          questions,
-          newQueued,
-          owners);
+      return copyWith(draft -> draft.queued = newQueued);
     }
 
     /** Returns a copy with a fixed owner policy. */
     public Workload withOwners(OwnerPolicy newOwners) {
+      return copyWith(draft -> draft.owners = newOwners);
+    }
+
+    private Workload copyWith(Consumer<Draft> change) {
+      Draft draft = new Draft();
+      change.accept(draft);
       return new Workload(
-          clients,
-          operations,
-          thinkMs,
-          keys,
-          readPercent,
-          valueBytes,
-          workflows,
-          schedules,
-          retentionMs,
-          questions,
-          queued,
-          newOwners);
+          draft.clients,
+          draft.operations,
+          draft.thinkMs,
+          draft.keys,
+          draft.readPercent,
+          draft.valueBytes,
+          draft.workflows,
+          draft.schedules,
+          draft.retentionMs,
+          draft.questions,
+          draft.queued,
+          draft.owners);
+    }
+
+    /** A mutable copy of the components, so that a change names only those that differ. */
+    private final class Draft {
+      int clients = Workload.this.clients;
+      int operations = Workload.this.operations;
+      long thinkMs = Workload.this.thinkMs;
+      int keys = Workload.this.keys;
+      int readPercent = Workload.this.readPercent;
+      int valueBytes = Workload.this.valueBytes;
+      int workflows = Workload.this.workflows;
+      int schedules = Workload.this.schedules;
+      long retentionMs = Workload.this.retentionMs;
+      int questions = Workload.this.questions;
+      int queued = Workload.this.queued;
+      @Nullable OwnerPolicy owners = Workload.this.owners;
     }
   }
 

@@ -17,6 +17,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -115,80 +116,24 @@ public record Schedule(
 
   /** Returns a copy with another queue, or with none. */
   public Schedule withQueue(@Nullable QueueEntry newValue) {
-    return new Schedule(
-        id,
-        type,
-        input,
-        timing,
-        overlap,
-        catchUpMs,
-        headers,
-        createdMs,
-        progress,
-        revision,
-        newValue,
-        inputWrites,
-        runTimeoutMs,
-        window);
+    return copyWith(draft -> draft.queue = newValue);
   }
 
   /** Returns a copy with another run timeout; 0 means none. */
   public Schedule withRunTimeoutMs(long newValue) {
-    return new Schedule(
-        id,
-        type,
-        input,
-        timing,
-        overlap,
-        catchUpMs,
-        headers,
-        createdMs,
-        progress,
-        revision,
-        queue,
-        inputWrites,
-        newValue,
-        window);
+    return copyWith(draft -> draft.runTimeoutMs = newValue);
   }
 
   /** Returns a copy with another start and end. */
   public Schedule withWindow(ScheduleWindow newValue) {
-    return new Schedule(
-        id,
-        type,
-        input,
-        timing,
-        overlap,
-        catchUpMs,
-        headers,
-        createdMs,
-        progress,
-        revision,
-        queue,
-        inputWrites,
-        runTimeoutMs,
-        newValue);
+    return copyWith(draft -> draft.window = newValue);
   }
 
   /** Returns a copy with the last {@link #MAX_INPUT_WRITES} of the given writes. */
   public Schedule withInputWrites(List<InputWrite> writes) {
     List<InputWrite> kept =
         writes.stream().skip(Math.max(0, writes.size() - MAX_INPUT_WRITES)).toList();
-    return new Schedule(
-        id,
-        type,
-        input,
-        timing,
-        overlap,
-        catchUpMs,
-        headers,
-        createdMs,
-        progress,
-        revision,
-        queue,
-        kept,
-        runTimeoutMs,
-        window);
+    return copyWith(draft -> draft.inputWrites = kept);
   }
 
   /**
@@ -257,35 +202,13 @@ public record Schedule(
     }
 
     public Progress withSkips(ScheduleSkips newValue) {
-      return new Progress(
-          paused,
-          nextMs,
-          version,
-          lastMs,
-          lastWorkflowId,
-          started,
-          skipped,
-          waiting,
-          passedMs,
-          ends,
-          newValue);
+      return copyWith(draft -> draft.skips = newValue);
     }
 
     /** Returns a copy that records a finished run. */
     public Progress ended(End end) {
       List<End> newest = Stream.concat(Stream.of(end), ends.stream()).limit(MAX_ENDS).toList();
-      return new Progress(
-          paused,
-          nextMs,
-          version,
-          lastMs,
-          lastWorkflowId,
-          started,
-          skipped,
-          waiting,
-          passedMs,
-          newest,
-          skips);
+      return copyWith(draft -> draft.ends = newest);
     }
 
     /** Whether the last two runs have failed. */
@@ -295,95 +218,34 @@ public record Schedule(
 
     /** Returns a copy with another due time. */
     public Progress due(long newValue) {
-      return new Progress(
-          paused,
-          newValue,
-          version,
-          lastMs,
-          lastWorkflowId,
-          started,
-          skipped,
-          waiting,
-          passedMs,
-          ends,
-          skips);
+      return copyWith(draft -> draft.nextMs = newValue);
     }
 
     /** Returns a copy in which all times up to {@code newValue} are processed. */
     public Progress passed(long newValue) {
-      return new Progress(
-          paused,
-          nextMs,
-          version,
-          lastMs,
-          lastWorkflowId,
-          started,
-          skipped,
-          waiting,
-          newValue,
-          ends,
-          skips);
+      return copyWith(draft -> draft.passedMs = newValue);
     }
 
     /** Returns a copy with another type version; 0 keeps the current one. */
     public Progress versioned(int newValue) {
-      return new Progress(
-          paused,
-          nextMs,
-          newValue == 0 ? version : newValue,
-          lastMs,
-          lastWorkflowId,
-          started,
-          skipped,
-          waiting,
-          passedMs,
-          ends,
-          skips);
+      return copyWith(draft -> draft.version = newValue == 0 ? version : newValue);
     }
 
     public Progress pause(boolean newValue) {
-      return new Progress(
-          newValue,
-          nextMs,
-          version,
-          lastMs,
-          lastWorkflowId,
-          started,
-          skipped,
-          waiting,
-          passedMs,
-          ends,
-          skips);
+      return copyWith(draft -> draft.paused = newValue);
     }
 
     public Progress started(long atMs, String workflowId) {
-      return new Progress(
-          paused,
-          nextMs,
-          version,
-          atMs,
-          workflowId,
-          started + 1,
-          skipped,
-          waiting,
-          passedMs,
-          ends,
-          skips.afterStart(atMs));
+      return copyWith(draft -> {
+        draft.lastMs = atMs;
+        draft.lastWorkflowId = workflowId;
+        draft.started = started + 1;
+        draft.skips = skips.afterStart(atMs);
+      });
     }
 
     public Progress skipped(long more) {
-      return new Progress(
-          paused,
-          nextMs,
-          version,
-          lastMs,
-          lastWorkflowId,
-          started,
-          skipped + more,
-          waiting,
-          passedMs,
-          ends,
-          skips);
+      return copyWith(draft -> draft.skipped = skipped + more);
     }
 
     /** Returns a copy that buffers one more due time. */
@@ -394,18 +256,39 @@ public record Schedule(
     }
 
     public Progress waiting(List<Long> newValue) {
+      return copyWith(draft -> draft.waiting = newValue);
+    }
+
+    private Progress copyWith(Consumer<Draft> change) {
+      Draft draft = new Draft();
+      change.accept(draft);
       return new Progress(
-          paused,
-          nextMs,
-          version,
-          lastMs,
-          lastWorkflowId,
-          started,
-          skipped,
-          newValue,
-          passedMs,
-          ends,
-          skips);
+          draft.paused,
+          draft.nextMs,
+          draft.version,
+          draft.lastMs,
+          draft.lastWorkflowId,
+          draft.started,
+          draft.skipped,
+          draft.waiting,
+          draft.passedMs,
+          draft.ends,
+          draft.skips);
+    }
+
+    /** A mutable copy of the components, so that a change names only those that differ. */
+    private final class Draft {
+      boolean paused = Progress.this.paused;
+      long nextMs = Progress.this.nextMs;
+      int version = Progress.this.version;
+      long lastMs = Progress.this.lastMs;
+      String lastWorkflowId = Progress.this.lastWorkflowId;
+      long started = Progress.this.started;
+      long skipped = Progress.this.skipped;
+      List<Long> waiting = Progress.this.waiting;
+      long passedMs = Progress.this.passedMs;
+      List<End> ends = Progress.this.ends;
+      ScheduleSkips skips = Progress.this.skips;
     }
   }
 
@@ -439,21 +322,10 @@ public record Schedule(
 
   /** Returns a copy with other progress. */
   public Schedule with(Progress newValue) {
-    return new Schedule(
-        id,
-        type,
-        input,
-        timing,
-        overlap,
-        catchUpMs,
-        headers,
-        createdMs,
-        newValue,
-        "",
-        queue,
-        inputWrites,
-        runTimeoutMs,
-        window);
+    return copyWith(draft -> {
+      draft.progress = newValue;
+      draft.revision = "";
+    });
   }
 
   /** Returns the schedule as format 10 can store it. */
@@ -481,21 +353,10 @@ public record Schedule(
 
   /** Returns a copy with another input, and without input writes. */
   public Schedule withInput(byte[] newValue) {
-    return new Schedule(
-        id,
-        type,
-        newValue,
-        timing,
-        overlap,
-        catchUpMs,
-        headers,
-        createdMs,
-        progress,
-        revision,
-        queue,
-        List.of(),
-        runTimeoutMs,
-        window);
+    return copyWith(draft -> {
+      draft.input = newValue;
+      draft.inputWrites = List.of();
+    });
   }
 
   /** Returns a copy with its revision, for responses. */
@@ -504,21 +365,10 @@ public record Schedule(
   }
 
   private Schedule withRevision(String newValue) {
-    return new Schedule(
-        id,
-        type,
-        input,
-        timing,
-        overlap,
-        catchUpMs,
-        headers,
-        createdMs,
-        progress,
-        newValue,
-        queue,
-        List.of(),
-        runTimeoutMs,
-        window);
+    return copyWith(draft -> {
+      draft.revision = newValue;
+      draft.inputWrites = List.of();
+    });
   }
 
   /**
@@ -545,21 +395,12 @@ public record Schedule(
 
   private long hash(long sinceMs, Progress pauseState) {
     byte[] bytes =
-        new Schedule(
-                id,
-                type,
-                input,
-                timing,
-                overlap,
-                catchUpMs,
-                headers,
-                sinceMs,
-                pauseState,
-                "",
-                queue,
-                List.of(),
-                runTimeoutMs,
-                window)
+        copyWith(draft -> {
+          draft.createdMs = sinceMs;
+          draft.progress = pauseState;
+          draft.revision = "";
+          draft.inputWrites = List.of();
+        })
             .encode()
             .toByteArray();
     try {
@@ -715,5 +556,43 @@ public record Schedule(
       case UNRECOGNIZED ->
           throw new UnknownCommandException("what a schedule does when runs overlap");
     };
+  }
+
+  private Schedule copyWith(Consumer<Draft> change) {
+    Draft draft = new Draft();
+    change.accept(draft);
+    return new Schedule(
+        draft.id,
+        draft.type,
+        draft.input,
+        draft.timing,
+        draft.overlap,
+        draft.catchUpMs,
+        draft.headers,
+        draft.createdMs,
+        draft.progress,
+        draft.revision,
+        draft.queue,
+        draft.inputWrites,
+        draft.runTimeoutMs,
+        draft.window);
+  }
+
+  /** A mutable copy of the components, so that a change names only those that differ. */
+  private final class Draft {
+    String id = Schedule.this.id;
+    String type = Schedule.this.type;
+    byte[] input = Schedule.this.input;
+    ScheduleTiming timing = Schedule.this.timing;
+    OverlapPolicy overlap = Schedule.this.overlap;
+    long catchUpMs = Schedule.this.catchUpMs;
+    Map<String, String> headers = Schedule.this.headers;
+    long createdMs = Schedule.this.createdMs;
+    Progress progress = Schedule.this.progress;
+    String revision = Schedule.this.revision;
+    @Nullable QueueEntry queue = Schedule.this.queue;
+    List<InputWrite> inputWrites = Schedule.this.inputWrites;
+    long runTimeoutMs = Schedule.this.runTimeoutMs;
+    ScheduleWindow window = Schedule.this.window;
   }
 }

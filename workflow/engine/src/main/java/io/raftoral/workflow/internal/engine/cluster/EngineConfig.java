@@ -8,6 +8,7 @@ import io.raftoral.workflow.internal.wire.Format;
 import io.raftoral.workflow.internal.wire.Holder;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * The identity and settings of a workflow engine.
@@ -111,102 +112,27 @@ public record EngineConfig(
 
   /** Returns a copy with the given limits. */
   public EngineConfig withLimits(RunLimits changed) {
-    return new EngineConfig(
-        cluster,
-        node,
-        group,
-        changed,
-        leaseMarginMs,
-        flushBytes,
-        sleep,
-        stuckAfterMs,
-        retention,
-        format,
-        interceptors,
-        sharing,
-        shadowLagMs,
-        envelopes,
-        permitCacheThreshold);
+    return copyWith(draft -> draft.limits = changed);
   }
 
   /** Returns a copy with the given lease margin. */
   public EngineConfig withLeaseMarginMs(long changed) {
-    return new EngineConfig(
-        cluster,
-        node,
-        group,
-        limits,
-        changed,
-        flushBytes,
-        sleep,
-        stuckAfterMs,
-        retention,
-        format,
-        interceptors,
-        sharing,
-        shadowLagMs,
-        envelopes,
-        permitCacheThreshold);
+    return copyWith(draft -> draft.leaseMarginMs = changed);
   }
 
   /** Returns a copy with the given number of bytes between flushes. */
   public EngineConfig withFlushBytes(long changed) {
-    return new EngineConfig(
-        cluster,
-        node,
-        group,
-        limits,
-        leaseMarginMs,
-        changed,
-        sleep,
-        stuckAfterMs,
-        retention,
-        format,
-        interceptors,
-        sharing,
-        shadowLagMs,
-        envelopes,
-        permitCacheThreshold);
+    return copyWith(draft -> draft.flushBytes = changed);
   }
 
   /** Returns a copy with the given sleep settings. */
   public EngineConfig withSleep(Sleep changed) {
-    return new EngineConfig(
-        cluster,
-        node,
-        group,
-        limits,
-        leaseMarginMs,
-        flushBytes,
-        changed,
-        stuckAfterMs,
-        retention,
-        format,
-        interceptors,
-        sharing,
-        shadowLagMs,
-        envelopes,
-        permitCacheThreshold);
+    return copyWith(draft -> draft.sleep = changed);
   }
 
   /** Returns a copy with the given threshold for reporting stuck threads. */
   public EngineConfig withStuckAfterMs(long changed) {
-    return new EngineConfig(
-        cluster,
-        node,
-        group,
-        limits,
-        leaseMarginMs,
-        flushBytes,
-        sleep,
-        changed,
-        retention,
-        format,
-        interceptors,
-        sharing,
-        shadowLagMs,
-        envelopes,
-        permitCacheThreshold);
+    return copyWith(draft -> draft.stuckAfterMs = changed);
   }
 
   /**
@@ -219,102 +145,27 @@ public record EngineConfig(
 
   /** Returns a copy with the given retention policy. */
   public EngineConfig withRetention(RetentionPolicy changed) {
-    return new EngineConfig(
-        cluster,
-        node,
-        group,
-        limits,
-        leaseMarginMs,
-        flushBytes,
-        sleep,
-        stuckAfterMs,
-        changed,
-        format,
-        interceptors,
-        sharing,
-        shadowLagMs,
-        envelopes,
-        permitCacheThreshold);
+    return copyWith(draft -> draft.retention = changed);
   }
 
   /** Returns a copy that announces the given format, as an older release would. */
   public EngineConfig withFormat(int changed) {
-    return new EngineConfig(
-        cluster,
-        node,
-        group,
-        limits,
-        leaseMarginMs,
-        flushBytes,
-        sleep,
-        stuckAfterMs,
-        retention,
-        changed,
-        interceptors,
-        sharing,
-        shadowLagMs,
-        envelopes,
-        permitCacheThreshold);
+    return copyWith(draft -> draft.format = changed);
   }
 
   /** Returns a copy with the given interceptors. */
   public EngineConfig withInterceptors(List<WorkflowInterceptor> changed) {
-    return new EngineConfig(
-        cluster,
-        node,
-        group,
-        limits,
-        leaseMarginMs,
-        flushBytes,
-        sleep,
-        stuckAfterMs,
-        retention,
-        format,
-        changed,
-        sharing,
-        shadowLagMs,
-        envelopes,
-        permitCacheThreshold);
+    return copyWith(draft -> draft.interceptors = changed);
   }
 
   /** Returns a copy with the given ownership settings. */
   public EngineConfig withSharing(Sharing changed) {
-    return new EngineConfig(
-        cluster,
-        node,
-        group,
-        limits,
-        leaseMarginMs,
-        flushBytes,
-        sleep,
-        stuckAfterMs,
-        retention,
-        format,
-        interceptors,
-        changed,
-        shadowLagMs,
-        envelopes,
-        permitCacheThreshold);
+    return copyWith(draft -> draft.sharing = changed);
   }
 
   /** Returns a copy with the given maximum shadow lag. */
   public EngineConfig withShadowLagMs(int changed) {
-    return new EngineConfig(
-        cluster,
-        node,
-        group,
-        limits,
-        leaseMarginMs,
-        flushBytes,
-        sleep,
-        stuckAfterMs,
-        retention,
-        format,
-        interceptors,
-        sharing,
-        changed,
-        envelopes,
-        permitCacheThreshold);
+    return copyWith(draft -> draft.shadowLagMs = changed);
   }
 
   /** Returns a copy that stores values in the given envelopes. */
@@ -322,61 +173,56 @@ public record EngineConfig(
     if (changed.areSecret()) {
       SpanRecorder.makeDiscreet(interceptors);
     }
-    return new EngineConfig(
-        cluster,
-        node,
-        group,
-        limits,
-        leaseMarginMs,
-        flushBytes,
-        sleep,
-        stuckAfterMs,
-        retention,
-        format,
-        interceptors,
-        sharing,
-        shadowLagMs,
-        changed,
-        permitCacheThreshold);
+    return copyWith(draft -> draft.envelopes = changed);
   }
 
   /** Returns a copy with the given load threshold for reusing queue permits locally. */
   public EngineConfig withPermitCacheThreshold(int changed) {
-    return new EngineConfig(
-        cluster,
-        node,
-        group,
-        limits,
-        leaseMarginMs,
-        flushBytes,
-        sleep,
-        stuckAfterMs,
-        retention,
-        format,
-        interceptors,
-        sharing,
-        shadowLagMs,
-        envelopes,
-        changed);
+    return copyWith(draft -> draft.permitCacheThreshold = changed);
   }
 
   /** Returns a copy with the given node name. */
   public EngineConfig withNode(String changed) {
+    return copyWith(draft -> draft.node = changed);
+  }
+
+  private EngineConfig copyWith(Consumer<Draft> change) {
+    Draft draft = new Draft();
+    change.accept(draft);
     return new EngineConfig(
-        cluster,
-        changed,
-        group,
-        limits,
-        leaseMarginMs,
-        flushBytes,
-        sleep,
-        stuckAfterMs,
-        retention,
-        format,
-        interceptors,
-        sharing,
-        shadowLagMs,
-        envelopes,
-        permitCacheThreshold);
+        draft.cluster,
+        draft.node,
+        draft.group,
+        draft.limits,
+        draft.leaseMarginMs,
+        draft.flushBytes,
+        draft.sleep,
+        draft.stuckAfterMs,
+        draft.retention,
+        draft.format,
+        draft.interceptors,
+        draft.sharing,
+        draft.shadowLagMs,
+        draft.envelopes,
+        draft.permitCacheThreshold);
+  }
+
+  /** A mutable copy of the components, so that a change names only those that differ. */
+  private final class Draft {
+    String cluster = EngineConfig.this.cluster;
+    String node = EngineConfig.this.node;
+    long group = EngineConfig.this.group;
+    RunLimits limits = EngineConfig.this.limits;
+    long leaseMarginMs = EngineConfig.this.leaseMarginMs;
+    long flushBytes = EngineConfig.this.flushBytes;
+    Sleep sleep = EngineConfig.this.sleep;
+    long stuckAfterMs = EngineConfig.this.stuckAfterMs;
+    RetentionPolicy retention = EngineConfig.this.retention;
+    int format = EngineConfig.this.format;
+    List<WorkflowInterceptor> interceptors = EngineConfig.this.interceptors;
+    Sharing sharing = EngineConfig.this.sharing;
+    int shadowLagMs = EngineConfig.this.shadowLagMs;
+    Envelopes envelopes = EngineConfig.this.envelopes;
+    int permitCacheThreshold = EngineConfig.this.permitCacheThreshold;
   }
 }

@@ -4,6 +4,7 @@ import io.raftoral.workflow.lint.Rule;
 import java.lang.constant.DirectMethodHandleDesc;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -179,195 +180,57 @@ record Value(
   }
 
   Value typed(String name) {
-    return name.equals(type)
-        ? this
-        : new Value(
-            wide,
-            name,
-            ordered,
-            nondeterminism,
-            inner,
-            holder,
-            injectedType,
-            taint,
-            known,
-            identity,
-            place,
-            sharedByBranches);
+    return name.equals(type) ? this : copyWith(draft -> draft.type = name);
   }
 
   Value ordered(boolean isOrdered) {
-    return new Value(
-        wide,
-        type,
-        isOrdered,
-        isOrdered ? null : nondeterminism,
-        inner,
-        holder,
-        injectedType,
-        taint,
-        known,
-        identity,
-        place,
-        sharedByBranches);
+    return copyWith(draft -> {
+      draft.ordered = isOrdered;
+      draft.nondeterminism = isOrdered ? null : nondeterminism;
+    });
   }
 
   Value nondeterminism(@Nullable Nondeterminism newValue) {
     return Objects.equals(newValue, nondeterminism)
         ? this
-        : new Value(
-            wide,
-            type,
-            ordered && newValue == null,
-            newValue,
-            inner,
-            holder,
-            injectedType,
-            taint,
-            known,
-            identity,
-            place,
-            sharedByBranches);
+        : copyWith(draft -> {
+            draft.ordered = ordered && newValue == null;
+            draft.nondeterminism = newValue;
+          });
   }
 
   /** Returns a copy with additional nested nondeterminism. */
   Value containing(@Nullable Nondeterminism more) {
     Nondeterminism all = Nondeterminism.join(inner, more);
-    return Objects.equals(all, inner)
-        ? this
-        : new Value(
-            wide,
-            type,
-            ordered,
-            nondeterminism,
-            all,
-            holder,
-            injectedType,
-            taint,
-            known,
-            identity,
-            place,
-            sharedByBranches);
+    return Objects.equals(all, inner) ? this : copyWith(draft -> draft.inner = all);
   }
 
   Value heldBy(@Nullable String cause) {
-    return new Value(
-        wide,
-        type,
-        ordered,
-        nondeterminism,
-        inner,
-        cause,
-        injectedType,
-        taint,
-        known,
-        identity,
-        place,
-        sharedByBranches);
+    return copyWith(draft -> draft.holder = cause);
   }
 
   Value injectedType(@Nullable String declaredType) {
-    return new Value(
-        wide,
-        type,
-        ordered,
-        nondeterminism,
-        inner,
-        holder,
-        declaredType,
-        taint,
-        known,
-        identity,
-        place,
-        sharedByBranches);
+    return copyWith(draft -> draft.injectedType = declaredType);
   }
 
   Value tainted(@Nullable Finding cause) {
-    return Objects.equals(cause, taint)
-        ? this
-        : new Value(
-            wide,
-            type,
-            ordered,
-            nondeterminism,
-            inner,
-            holder,
-            injectedType,
-            cause,
-            known,
-            identity,
-            place,
-            sharedByBranches);
+    return Objects.equals(cause, taint) ? this : copyWith(draft -> draft.taint = cause);
   }
 
   Value known(@Nullable Known newValue) {
-    return new Value(
-        wide,
-        type,
-        ordered,
-        nondeterminism,
-        inner,
-        holder,
-        injectedType,
-        taint,
-        newValue,
-        identity,
-        place,
-        sharedByBranches);
+    return copyWith(draft -> draft.known = newValue);
   }
 
   Value with(Identity contents) {
-    return contents.equals(identity)
-        ? this
-        : new Value(
-            wide,
-            type,
-            ordered,
-            nondeterminism,
-            inner,
-            holder,
-            injectedType,
-            taint,
-            known,
-            contents,
-            place,
-            sharedByBranches);
+    return contents.equals(identity) ? this : copyWith(draft -> draft.identity = contents);
   }
 
   Value at(String newValue) {
-    return newValue.equals(place)
-        ? this
-        : new Value(
-            wide,
-            type,
-            ordered,
-            nondeterminism,
-            inner,
-            holder,
-            injectedType,
-            taint,
-            known,
-            identity,
-            newValue,
-            sharedByBranches);
+    return newValue.equals(place) ? this : copyWith(draft -> draft.place = newValue);
   }
 
   Value shared() {
-    return sharedByBranches
-        ? this
-        : new Value(
-            wide,
-            type,
-            ordered,
-            nondeterminism,
-            inner,
-            holder,
-            injectedType,
-            taint,
-            known,
-            identity,
-            place,
-            true);
+    return sharedByBranches ? this : copyWith(draft -> draft.sharedByBranches = true);
   }
 
   /** Returns a copy whose nondeterminism has this origin, unless it already has one. */
@@ -416,18 +279,43 @@ record Value(
     String externalPlace = UnorderedLoops.outside(place);
     return externalPlace.equals(place) && !isPlainKnown
         ? this
-        : new Value(
-            wide,
-            type,
-            ordered,
-            nondeterminism,
-            inner,
-            holder,
-            injectedType,
-            taint,
-            isPlainKnown ? null : known,
-            identity,
-            externalPlace,
-            sharedByBranches);
+        : copyWith(draft -> {
+            draft.known = isPlainKnown ? null : known;
+            draft.place = externalPlace;
+          });
+  }
+
+  private Value copyWith(Consumer<Draft> change) {
+    Draft draft = new Draft();
+    change.accept(draft);
+    return new Value(
+        draft.wide,
+        draft.type,
+        draft.ordered,
+        draft.nondeterminism,
+        draft.inner,
+        draft.holder,
+        draft.injectedType,
+        draft.taint,
+        draft.known,
+        draft.identity,
+        draft.place,
+        draft.sharedByBranches);
+  }
+
+  /** A mutable copy of the components, so that a change names only those that differ. */
+  private final class Draft {
+    boolean wide = Value.this.wide;
+    String type = Value.this.type;
+    boolean ordered = Value.this.ordered;
+    @Nullable Nondeterminism nondeterminism = Value.this.nondeterminism;
+    @Nullable Nondeterminism inner = Value.this.inner;
+    @Nullable String holder = Value.this.holder;
+    @Nullable String injectedType = Value.this.injectedType;
+    @Nullable Finding taint = Value.this.taint;
+    @Nullable Known known = Value.this.known;
+    Identity identity = Value.this.identity;
+    String place = Value.this.place;
+    boolean sharedByBranches = Value.this.sharedByBranches;
   }
 }

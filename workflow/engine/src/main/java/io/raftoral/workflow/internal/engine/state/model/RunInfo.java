@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -121,90 +122,30 @@ public record RunInfo(
 
     /** Returns a copy with another deadline. */
     public Origin withDeadlineMs(long changed) {
-      return new Origin(
-          changed,
-          parent,
-          parentSlot,
-          onParentClose,
-          lineage,
-          schedule,
-          startInput,
-          headers,
-          delayMs,
-          queued,
-          counts,
-          timeoutMs,
-          inheritedKeys);
+      return copyWith(draft -> draft.deadlineMs = changed);
     }
 
     public Origin withTimeoutMs(long changed) {
-      return new Origin(
-          deadlineMs,
-          parent,
-          parentSlot,
-          onParentClose,
-          lineage,
-          schedule,
-          startInput,
-          headers,
-          delayMs,
-          queued,
-          counts,
-          changed,
-          inheritedKeys);
+      return copyWith(draft -> draft.timeoutMs = changed);
     }
 
     /** Returns the origin of the run that continues {@code run}, which has this origin. */
     public Origin forContinuationOf(RunInfo run, Lineage next, List<InheritedKey> keys) {
-      return new Origin(
-          deadlineMs,
-          parent,
-          parentSlot,
-          onParentClose,
-          next,
-          schedule,
-          run.startInput(),
-          headers,
-          0,
-          queued,
-          counts,
-          timeoutMs,
-          keys);
+      return copyWith(draft -> {
+        draft.lineage = next;
+        draft.startInput = run.startInput();
+        draft.delayMs = 0;
+        draft.inheritedKeys = keys;
+      });
     }
 
     /** Returns a copy for a run that this schedule started. */
     public Origin withSchedule(String changed) {
-      return new Origin(
-          deadlineMs,
-          parent,
-          parentSlot,
-          onParentClose,
-          lineage,
-          changed,
-          startInput,
-          headers,
-          delayMs,
-          queued,
-          counts,
-          timeoutMs,
-          inheritedKeys);
+      return copyWith(draft -> draft.schedule = changed);
     }
 
     public Origin withLineage(Lineage changed) {
-      return new Origin(
-          deadlineMs,
-          parent,
-          parentSlot,
-          onParentClose,
-          changed,
-          schedule,
-          startInput,
-          headers,
-          delayMs,
-          queued,
-          counts,
-          timeoutMs,
-          inheritedKeys);
+      return copyWith(draft -> draft.lineage = changed);
     }
 
     public long previous() {
@@ -212,54 +153,15 @@ public record RunInfo(
     }
 
     public Origin withDelayMs(long changed) {
-      return new Origin(
-          deadlineMs,
-          parent,
-          parentSlot,
-          onParentClose,
-          lineage,
-          schedule,
-          startInput,
-          headers,
-          changed,
-          queued,
-          counts,
-          timeoutMs,
-          inheritedKeys);
+      return copyWith(draft -> draft.delayMs = changed);
     }
 
     public Origin withQueued(@Nullable Queued changed) {
-      return new Origin(
-          deadlineMs,
-          parent,
-          parentSlot,
-          onParentClose,
-          lineage,
-          schedule,
-          startInput,
-          headers,
-          delayMs,
-          changed,
-          counts,
-          timeoutMs,
-          inheritedKeys);
+      return copyWith(draft -> draft.queued = changed);
     }
 
     public Origin withCounts(Map<String, Long> changed) {
-      return new Origin(
-          deadlineMs,
-          parent,
-          parentSlot,
-          onParentClose,
-          lineage,
-          schedule,
-          startInput,
-          headers,
-          delayMs,
-          queued,
-          changed,
-          timeoutMs,
-          inheritedKeys);
+      return copyWith(draft -> draft.counts = changed);
     }
 
     /**
@@ -267,58 +169,51 @@ public record RunInfo(
      * Outcome.Reencrypted#UNCHANGED}.
      */
     public Origin withReencryptedStartInput(byte[] changed) {
-      return changed.length == 0
-          ? this
-          : new Origin(
-              deadlineMs,
-              parent,
-              parentSlot,
-              onParentClose,
-              lineage,
-              schedule,
-              changed,
-              headers,
-              delayMs,
-              queued,
-              counts,
-              timeoutMs,
-              inheritedKeys);
+      return changed.length == 0 ? this : copyWith(draft -> draft.startInput = changed);
     }
 
     private Origin withoutStartInput() {
-      return startInput == null
-          ? this
-          : new Origin(
-              deadlineMs,
-              parent,
-              parentSlot,
-              onParentClose,
-              lineage,
-              schedule,
-              null,
-              headers,
-              delayMs,
-              queued,
-              counts,
-              timeoutMs,
-              inheritedKeys);
+      return startInput == null ? this : copyWith(draft -> draft.startInput = null);
     }
 
     public Origin withHeaders(Map<String, String> changed) {
+      return copyWith(draft -> draft.headers = changed);
+    }
+
+    private Origin copyWith(Consumer<Draft> change) {
+      Draft draft = new Draft();
+      change.accept(draft);
       return new Origin(
-          deadlineMs,
-          parent,
-          parentSlot,
-          onParentClose,
-          lineage,
-          schedule,
-          startInput,
-          changed,
-          delayMs,
-          queued,
-          counts,
-          timeoutMs,
-          inheritedKeys);
+          draft.deadlineMs,
+          draft.parent,
+          draft.parentSlot,
+          draft.onParentClose,
+          draft.lineage,
+          draft.schedule,
+          draft.startInput,
+          draft.headers,
+          draft.delayMs,
+          draft.queued,
+          draft.counts,
+          draft.timeoutMs,
+          draft.inheritedKeys);
+    }
+
+    /** A mutable copy of the components, so that a change names only those that differ. */
+    private final class Draft {
+      long deadlineMs = Origin.this.deadlineMs;
+      long parent = Origin.this.parent;
+      int parentSlot = Origin.this.parentSlot;
+      ChildPolicy onParentClose = Origin.this.onParentClose;
+      Lineage lineage = Origin.this.lineage;
+      String schedule = Origin.this.schedule;
+      byte @Nullable [] startInput = Origin.this.startInput;
+      Map<String, String> headers = Origin.this.headers;
+      long delayMs = Origin.this.delayMs;
+      @Nullable Queued queued = Origin.this.queued;
+      Map<String, Long> counts = Origin.this.counts;
+      long timeoutMs = Origin.this.timeoutMs;
+      List<InheritedKey> inheritedKeys = Origin.this.inheritedKeys;
     }
   }
 
