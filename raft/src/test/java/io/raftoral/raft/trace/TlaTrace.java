@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
  * one thread. The records then form a trace that the model checker can validate against the Raft
  * specification, as {@code docs/spec/raft/check.sh} does for the golden interaction tests.
  */
-public final class TlaTrace implements Tracer {
+final class TlaTrace implements Tracer {
   private final Consumer<String> records;
 
   /**
    * Creates a tracer that passes each record to {@code records}, on the thread of the core that
    * produced the event.
    */
-  public TlaTrace(Consumer<String> records) {
+  TlaTrace(Consumer<String> records) {
     this.records = records;
   }
 
