@@ -6,8 +6,10 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Comparator;
+import java.util.stream.Stream;
 
-/** Makes directory entries durable, where the file system supports that. */
+/** Syncs and deletes directories. */
 public final class Directories {
   private Directories() {}
 
@@ -24,6 +26,15 @@ public final class Directories {
     } catch (AccessDeniedException e) {
       if (!Files.isDirectory(directory) || !Files.isReadable(directory)) {
         throw e;
+      }
+    }
+  }
+
+  /** Deletes a file, or a directory with all its contents. Does not follow symbolic links. */
+  public static void deleteTree(Path root) throws IOException {
+    try (Stream<Path> all = Files.walk(root)) {
+      for (Path each : all.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(each);
       }
     }
   }

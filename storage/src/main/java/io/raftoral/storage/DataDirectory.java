@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -137,11 +136,7 @@ public final class DataDirectory implements AutoCloseable {
   private static void clear(Path directory) throws IOException {
     for (String name : contentFileNames(directory)) {
       if (!name.equals(FILLING)) {
-        try (Stream<Path> all = Files.walk(directory.resolve(name))) {
-          for (Path each : all.sorted(Comparator.reverseOrder()).toList()) {
-            Files.delete(each);
-          }
-        }
+        Directories.deleteTree(directory.resolve(name));
       }
     }
   }

@@ -6,8 +6,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.Comparator;
-import java.util.stream.Stream;
 
 /**
  * Empties a data directory that may be a mount point, by moving its contents to {@code retired/N}
@@ -55,11 +53,7 @@ public final class RetiredData {
 
   /** Deletes the node's data. Data that was retired earlier stays. */
   public static void discard(Path directory) throws IOException {
-    try (Stream<Path> files = Files.walk(retire(directory))) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
-    }
+    Directories.deleteTree(retire(directory));
   }
 
   /** Completes a move that a crash has interrupted, if there is one. */

@@ -7,16 +7,14 @@ import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.internal.base.LibraryStep;
+import io.raftoral.workflow.internal.base.Sha256;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -182,7 +180,7 @@ public final class LargeMedia {
     byte[] bytes;
     try {
       byte[] stored = source.get(name).orElse(null);
-      if (stored != null && sha256(stored).equals(name)) {
+      if (stored != null && Sha256.hex(stored).equals(name)) {
         encryptInPlace(source, name, stored);
         return stored;
       }
@@ -191,7 +189,7 @@ public final class LargeMedia {
       throw new StoreFailedException(
           "media object " + name + " cannot be read from " + store + ": " + failed, failed);
     }
-    if (bytes == null || !sha256(bytes).equals(name)) {
+    if (bytes == null || !Sha256.hex(bytes).equals(name)) {
       throw new MediaException(
           "media object "
               + name
@@ -443,7 +441,7 @@ public final class LargeMedia {
     }
 
     String reference() {
-      return kind + sha256(bytes);
+      return kind + Sha256.hex(bytes);
     }
   }
 
@@ -467,13 +465,5 @@ public final class LargeMedia {
 
   private static String name(String reference) {
     return reference.substring(reference.lastIndexOf(':') + 1);
-  }
-
-  private static String sha256(byte[] bytes) {
-    try {
-      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
-    } catch (NoSuchAlgorithmException never) {
-      throw new IllegalStateException("every Java has SHA-256", never);
-    }
   }
 }

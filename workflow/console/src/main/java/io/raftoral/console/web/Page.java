@@ -4,11 +4,9 @@ import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.transport.http.HttpAnswer;
 import io.raftoral.transport.http.HttpRequest;
 import io.raftoral.transport.http.HttpServer;
+import io.raftoral.workflow.internal.base.Sha256;
 import java.io.IOException;
 import java.io.InputStream;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -100,10 +98,9 @@ public final class Page implements HttpServer.Handler {
         return Optional.empty();
       }
       byte[] bytes = in.readAllBytes();
-      String digest =
-          HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes), 0, 16);
+      String digest = Sha256.hex(bytes).substring(0, 32);
       return Optional.of(new File(bytes, type, '"' + digest + '"'));
-    } catch (IOException | NoSuchAlgorithmException e) {
+    } catch (IOException e) {
       throw new IllegalStateException("the page's file " + name + " cannot be read", e);
     }
   }

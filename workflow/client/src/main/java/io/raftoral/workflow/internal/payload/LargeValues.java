@@ -4,8 +4,7 @@ import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import io.raftoral.workflow.internal.base.Sha256;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.Optional;
@@ -63,7 +62,7 @@ public record LargeValues(
    * erased even after its run has expired.
    */
   public static String tag(String clusterId, String workflowId) {
-    return sha256(Payloads.bytes(clusterId + "/" + workflowId)).substring(0, TAG_CHARS);
+    return Sha256.hex(Payloads.bytes(clusterId + "/" + workflowId)).substring(0, TAG_CHARS);
   }
 
   /** Returns the tag in an object's name. Release 0.5.0 wrote a random number in its place. */
@@ -79,7 +78,7 @@ public record LargeValues(
       String name =
           folder.get() + nowMs.getAsLong() + "-" + tag + hex.toHexDigits(random.getAsLong());
       store.objects().put(name, content);
-      return new ValueReference(name, jsonBytes, sha256(content), keyId);
+      return new ValueReference(name, jsonBytes, Sha256.hex(content), keyId);
     } catch (Exception outage) {
       Envelopes.restoreInterrupt(outage);
       throw failure(
@@ -104,7 +103,7 @@ public record LargeValues(
           object + " is missing; restore it, or check that all processes use the same store",
           null);
     }
-    if (!sha256(content.get()).equals(reference.sha256())) {
+    if (!Sha256.hex(content.get()).equals(reference.sha256())) {
       throw failure(
           what + CANNOT_READ,
           object + " is corrupt; restore the version with SHA-256 " + reference.sha256(),
@@ -149,13 +148,5 @@ public record LargeValues(
   /** Whether the store is unavailable, so that a retry may succeed. */
   public static boolean isOutage(PayloadException failure) {
     return failure.getCause() instanceof StoreFailure cause && cause.getCause() != null;
-  }
-
-  static String sha256(byte[] content) {
-    try {
-      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content));
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException("every JDK has SHA-256", impossible);
-    }
   }
 }

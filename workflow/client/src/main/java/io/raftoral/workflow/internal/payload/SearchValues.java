@@ -3,6 +3,7 @@ package io.raftoral.workflow.internal.payload;
 import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.VariableCondition;
 import io.raftoral.workflow.VariableCondition.Comparison;
+import io.raftoral.workflow.internal.base.Sha256;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -44,7 +45,7 @@ public final class SearchValues {
     if (!isLong(text) || SHORTENED.matcher(text).matches()) {
       return MAPPER.writeValueAsString(text);
     }
-    String digest = LargeValues.sha256(Payloads.bytes(text)).substring(0, DIGEST_CHARS);
+    String digest = Sha256.hex(Payloads.bytes(text)).substring(0, DIGEST_CHARS);
     return MAPPER.writeValueAsString(prefix(text) + "…" + digest);
   }
 

@@ -8,6 +8,7 @@ import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.ObjectStore;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.PayloadStore;
+import io.raftoral.workflow.internal.base.Sha256;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
@@ -62,7 +63,7 @@ class UndeclaredExceptionsTest {
   void anyExceptionOfAStoreIsAnOutage(Exception failure) {
     LargeValues values = LargeValues.of(PayloadStore.of(new FailingStore(failure)));
     var reference =
-        new ValueReference("transfers/1-" + "0".repeat(32), 1, LargeValues.sha256(JSON), "");
+        new ValueReference("transfers/1-" + "0".repeat(32), 1, Sha256.hex(JSON), "");
 
     assertOutage(failure, () -> values.upload(LargeValues.tag("c", "w"), JSON, 1, ""));
     assertOutage(failure, () -> values.download("a value", reference));

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.node;
 
+import io.raftoral.proto.Directories;
 import io.raftoral.storage.StateStore;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.rocksdb.RocksStateStore;
@@ -33,14 +34,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,7 +84,7 @@ final class FileReplay {
       try {
         replayIn(directory);
       } finally {
-        delete(directory);
+        Directories.deleteTree(directory);
       }
     } catch (IOException | StorageException e) {
       throw new ConfigurationException(
@@ -275,14 +274,6 @@ final class FileReplay {
   private void fail(ReplayReport.Failure failure) {
     if (failedRuns++ < ReplayReport.MAX_FAILURES) {
       failures.add(failure);
-    }
-  }
-
-  private static void delete(Path directory) throws IOException {
-    try (Stream<Path> files = Files.walk(directory)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
     }
   }
 }

@@ -6,6 +6,7 @@ import io.raftoral.raft.driver.StateMachine.SnapshotView;
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.storage.StateStore;
+import io.raftoral.workflow.internal.base.Sha256;
 import io.raftoral.workflow.internal.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.internal.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.internal.engine.state.model.GroupMetadata;
@@ -14,7 +15,6 @@ import java.io.ByteArrayOutputStream;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
@@ -278,7 +278,7 @@ public final class StateImage {
    * is left out.
    */
   public static Digest digest(KeyLayout keys, StateStore store) {
-    MessageDigest sha = sha256();
+    MessageDigest sha = Sha256.newDigest();
     KeyLayout.Range group = keys.group();
     byte[] meta = keys.meta();
     long[] index = {0};
@@ -297,13 +297,5 @@ public final class StateImage {
           return true;
         });
     return new Digest(index[0], HexFormat.of().formatHex(sha.digest()));
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException("every Java platform has SHA-256", impossible);
-    }
   }
 }
