@@ -517,16 +517,6 @@ public final class DriverThread implements DriverHost, AutoCloseable {
       iterations.clear();
     }
 
-    /**
-     * Declines a blocking task, such as a log write, because a hung disk would block a network
-     * thread.
-     *
-     * @return false; another thread must run the task
-     */
-    public static boolean takes(Runnable work) {
-      return false;
-    }
-
     /** Defers a loop iteration to the calling thread. Returns false if that thread is not lent. */
     static boolean deferIteration(Runnable iteration) {
       // There may be a million virtual threads, and none of them is lent.

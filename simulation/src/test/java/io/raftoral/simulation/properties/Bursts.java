@@ -89,7 +89,9 @@ final class Bursts {
                       "",
                       JSON,
                       false,
-                      entry()));
+                      entry(),
+                      false,
+                      false));
       case INBOX -> {
         repeat(
             above(1_000),
@@ -192,7 +194,9 @@ final class Bursts {
                 "",
                 JSON,
                 false,
-                QueueEntry.in(QUEUE).withKey("k" + i)));
+                QueueEntry.in(QUEUE).withKey("k" + i),
+                false,
+                false));
     add(state.changeQueue(QUEUE, Kind.PAUSE));
     repeat(400, i -> requestPermit(root, i, "k" + (count - 1 - i)));
     add(state.putQueue(QUEUE, QueueLimits.NONE.withRunningPerKey(1)));

@@ -219,7 +219,9 @@ final class RandomCommands {
                 random.nextBoolean() ? "" : "s",
                 JSON,
                 false,
-                entry());
+                entry(),
+                false,
+                false);
         case 2 -> randomRetentionCommand();
         default -> schedule(request);
       };
@@ -239,7 +241,8 @@ final class RandomCommands {
               random.nextBoolean(),
               randomTargetRun(info),
               random.nextBoolean(),
-              random.nextBoolean() ? "mia" : "");
+              random.nextBoolean() ? "mia" : "",
+              false);
       case 8 ->
           new Command.Cancel(
               nowMs,
@@ -248,9 +251,11 @@ final class RandomCommands {
               "why",
               random.nextInt(3) == 0,
               randomTargetRun(info),
-              random.nextBoolean() ? "mia" : "");
+              random.nextBoolean() ? "mia" : "",
+              false);
       case 9 ->
-          new Command.Expire(nowMs, info.run(), info.slot(), random.nextBoolean(), Epoch.NONE);
+          new Command.Expire(
+              nowMs, info.run(), info.slot(), random.nextBoolean(), Epoch.NONE, false, List.of());
       case 10 ->
           new Command.Sleep(
               nowMs,
@@ -259,6 +264,8 @@ final class RandomCommands {
               state.author(info).epoch(),
               head.revision(),
               nowMs + 50,
+              List.of(),
+              Holder.NOBODY,
               List.of());
       case 11 ->
           new Command.Restart(
@@ -266,7 +273,8 @@ final class RandomCommands {
               id,
               info.run(),
               1,
-              List.of(new Command.Restart.BranchPrefix(BranchPath.MAIN, List.of(assigned()))),
+              List.of(new Command.Restart.BranchPrefix(
+                  BranchPath.MAIN, List.of(assigned()), List.of())),
               reader.inbox(info),
               head.status().ended() ? Command.Restart.SOURCE_ENDED : head.requests().signals(),
               request);
@@ -315,7 +323,7 @@ final class RandomCommands {
     long dueMs = existingSchedule.progress().nextMs();
     if (dueMs != Schedule.NEVER && random.nextInt(3) > 0) {
       return new Command.ScheduleDue(
-          Math.max(nowMs, dueMs), id, dueMs, Math.max(nowMs, dueMs) + 20, 1);
+          Math.max(nowMs, dueMs), id, dueMs, Math.max(nowMs, dueMs) + 20, 1, dueMs, 0, false);
     }
     Command.ScheduleAction action = any(Command.ScheduleAction.values());
     return new Command.ChangeSchedule(

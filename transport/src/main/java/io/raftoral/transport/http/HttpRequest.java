@@ -27,18 +27,6 @@ public record HttpRequest(
     @Nullable X509Certificate certificate,
     boolean isTooLarge) {
 
-  /** Creates a request with a complete body. */
-  public HttpRequest(
-      String method,
-      String path,
-      String query,
-      Map<String, List<String>> headers,
-      byte[] body,
-      InetSocketAddress from,
-      @Nullable X509Certificate certificate) {
-    this(method, path, query, headers, body, from, certificate, false);
-  }
-
   /** The first header of this name, null if there is none. */
   public @Nullable String header(String name) {
     List<String> values = headers.get(name);

@@ -35,11 +35,6 @@ final class Batches {
   /** By idempotency key, oldest first. Loaded on first use. */
   private @Nullable Map<String, Batch> batchesByKey;
 
-  /** Creates a registry that stores batches in {@code directory}, sealed with {@code envelopes}. */
-  Batches(RaftoralClient client, @Nullable Path directory, Envelopes envelopes) {
-    this(client, directory, envelopes, false);
-  }
-
   Batches(
       RaftoralClient client, @Nullable Path directory, Envelopes envelopes, boolean hidesValues) {
     this.hidesValues = hidesValues;

@@ -119,7 +119,8 @@ class BatchesTest {
               }
             }),
             directory,
-            envelopes);
+            envelopes,
+            false);
     var _ = first.begin("key", false, BatchesTest::head);
     BatchView stopped = awaitEnd(first);
     assertThat(stopped.state()).isEqualTo(State.STOPPED);
@@ -132,7 +133,7 @@ class BatchesTest {
           file, encrypted ? "encrypted(k1:AAA" : "{\"at\": 99, \"outc", StandardOpenOption.APPEND);
     }
 
-    Batches next = new Batches(fakeClient(workflow -> {}), directory, envelopes);
+    Batches next = new Batches(fakeClient(workflow -> {}), directory, envelopes, false);
     assertThat(next.latest())
         .singleElement()
         .satisfies(restored -> {
@@ -151,7 +152,7 @@ class BatchesTest {
         .as("request IDs, in the format of release 0.2.0")
         .hasSize(RUNS)
         .containsEntry("run-99", "1-99");
-    assertThat(new Batches(fakeClient(workflow -> {}), directory, envelopes).latest())
+    assertThat(new Batches(fakeClient(workflow -> {}), directory, envelopes, false).latest())
         .extracting(BatchView::done)
         .containsExactly(RUNS);
   }
@@ -162,7 +163,7 @@ class BatchesTest {
     var _ = BatchFile.create(directory, head(), Envelopes.NONE);
     Files.writeString(directory.resolve("2.ndjson"), content);
 
-    assertThat(new Batches(fakeClient(_ -> {}), directory, Envelopes.NONE).latest())
+    assertThat(new Batches(fakeClient(_ -> {}), directory, Envelopes.NONE, false).latest())
         .extracting(BatchView::batch)
         .containsExactly("1");
   }
@@ -175,7 +176,8 @@ class BatchesTest {
               throw new NodeStoppedException("node n1 was closed");
             }),
             directory,
-            Envelopes.NONE);
+            Envelopes.NONE,
+            false);
     var _ = first.begin("key", false, () -> head(List.of(1, 40)));
     assertThat(awaitEnd(first).state()).isEqualTo(State.STOPPED);
 
@@ -187,7 +189,7 @@ class BatchesTest {
           }
           endedBefore.put(workflow, terminations.size());
         };
-    Batches next = new Batches(fakeClient(slowAtTheEndOfAStage), directory, Envelopes.NONE);
+    Batches next = new Batches(fakeClient(slowAtTheEndOfAStage), directory, Envelopes.NONE, false);
     next.resume(next.find("1"));
     assertThat(awaitEnd(next).done()).isEqualTo(RUNS);
     assertThat(endedBefore).containsEntry("run-0", 0).containsEntry("run-39", 39);
@@ -206,7 +208,8 @@ class BatchesTest {
               }
             }),
             null,
-            Envelopes.NONE);
+            Envelopes.NONE,
+            false);
     Batch batch = batches.begin("key", false, BatchesTest::head);
     BatchView first = awaitEnd(batches);
     assertThat(List.of(first.state(), first.done(), first.unknown(), first.left()))

@@ -226,7 +226,7 @@ class HttpApiTest {
         ConsoleServer.routes(
                 console.client(),
                 console.client(),
-                new Batches(console.client(), null, Envelopes.NONE),
+                new Batches(console.client(), null, Envelopes.NONE, false),
                 new ClusterRoutes(console.client(), new ConsoleProvider.Home("test", null)),
                 false)
             .stream()

@@ -164,7 +164,7 @@ class RouteAccessTest {
         ConsoleServer.routes(
             client,
             client,
-            new Batches(client, null, Envelopes.NONE),
+            new Batches(client, null, Envelopes.NONE, false),
             new ClusterRoutes(client, new ConsoleProvider.Home("test", null)),
             false);
     router =
@@ -366,6 +366,7 @@ class RouteAccessTest {
             all,
             new byte[0],
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 1),
-            null));
+            null,
+            false));
   }
 }

@@ -119,9 +119,8 @@ class NodeSettingsTest {
   void idsFollowTheOrderOfNames() {
     NodeSettings settings =
         settings("b", Map.of("c", "127.0.0.1:3", "a", "127.0.0.1:1", "b", "127.0.0.1:2"));
-    assertThat(settings.ids())
+    assertThat(NodeSettings.ids(settings.peers().keySet()))
         .containsExactly(Map.entry("a", 1L), Map.entry("b", 2L), Map.entry("c", 3L));
-    assertThat(settings.id()).isEqualTo(2);
   }
 
   private static NodeSettings settings(String name, Map<String, String> peers) {

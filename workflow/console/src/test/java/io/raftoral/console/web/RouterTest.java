@@ -66,7 +66,8 @@ class RouterTest {
         all,
         new byte[0],
         new InetSocketAddress(InetAddress.getLoopbackAddress(), 1),
-        null);
+        null,
+        false);
   }
 
   private static ConsoleAccess tokens(Path file) {
@@ -157,7 +158,8 @@ class RouterTest {
         .isEqualTo(421);
     HttpRequest plain = request("GET", "/api/runs/a");
     HttpRequest withoutHost =
-        new HttpRequest("GET", "/api/runs/a", "", Map.of(), plain.body(), plain.from(), null);
+        new HttpRequest(
+            "GET", "/api/runs/a", "", Map.of(), plain.body(), plain.from(), null, false);
     assertThat(openRouter.handle(withoutHost).status()).isEqualTo(421);
     Router proxied = router(Set.of("*.example.com"), NO_AUTHENTICATION);
     assertThat(proxied.handle(request("GET", "/api/runs/a", "Host", "ops.example.com")).status())

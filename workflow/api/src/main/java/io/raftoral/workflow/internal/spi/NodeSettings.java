@@ -218,25 +218,15 @@ public record NodeSettings(
   }
 
   /**
-   * Returns the node IDs of the initial members, numbered from 1 in name order so that all nodes
+   * Assigns node IDs to a sorted set of names, from 1 in name order, so that all initial members
    * agree without coordination.
    */
-  public SortedMap<String, Long> ids() {
-    return ids(peers.keySet());
-  }
-
-  /** Assigns node IDs, starting at 1, to a sorted set of names. */
   public static SortedMap<String, Long> ids(Set<String> names) {
     SortedMap<String, Long> ids = new TreeMap<>();
     for (String peer : names) {
       ids.put(peer, ids.size() + 1L);
     }
     return ids;
-  }
-
-  /** Returns this node's ID. Valid only for an initial member. */
-  public long id() {
-    return peers.headMap(name).size() + 1L;
   }
 
   private static void checkPeers(String name, SortedMap<String, HostPort> peers) {

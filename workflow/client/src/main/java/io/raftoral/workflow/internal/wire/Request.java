@@ -481,12 +481,7 @@ public sealed interface Request {
 
     /** Targets the workflow's current run. */
     public Restart(String workflowId, long position, int version, String requestId) {
-      this(workflowId, position, version, requestId, ANY_RUN);
-    }
-
-    /** Targets a specific run. */
-    public Restart(String workflowId, long position, int version, String requestId, long run) {
-      this(workflowId, position, version, requestId, run, "", false);
+      this(workflowId, position, version, requestId, ANY_RUN, "", false);
     }
 
     @Override

@@ -7,10 +7,9 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
+import io.raftoral.workflow.internal.base.Sha256;
 import io.raftoral.workflow.internal.payload.Envelopes;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -70,36 +69,6 @@ public record Schedule(
   /** When an input was written, and for which version of the workflow type. */
   public record InputWrite(long timeMs, int version) {}
 
-  /** Creates a schedule without input writes, a run timeout, a start or an end. */
-  public Schedule(
-      String id,
-      String type,
-      byte[] input,
-      ScheduleTiming timing,
-      OverlapPolicy overlap,
-      long catchUpMs,
-      Map<String, String> headers,
-      long createdMs,
-      Progress progress,
-      String revision,
-      @Nullable QueueEntry queue) {
-    this(
-        id,
-        type,
-        input,
-        timing,
-        overlap,
-        catchUpMs,
-        headers,
-        createdMs,
-        progress,
-        revision,
-        queue,
-        List.of(),
-        0,
-        ScheduleWindow.ALWAYS);
-  }
-
   /** Creates a schedule without a revision. */
   public Schedule(
       String id,
@@ -111,7 +80,21 @@ public record Schedule(
       Map<String, String> headers,
       long createdMs,
       Progress progress) {
-    this(id, type, input, timing, overlap, catchUpMs, headers, createdMs, progress, "", null);
+    this(
+        id,
+        type,
+        input,
+        timing,
+        overlap,
+        catchUpMs,
+        headers,
+        createdMs,
+        progress,
+        "",
+        null,
+        List.of(),
+        0,
+        ScheduleWindow.ALWAYS);
   }
 
   /** Returns a copy with another queue, or with none. */
@@ -164,7 +147,8 @@ public record Schedule(
       ScheduleSkips skips) {
     /** The initial state. */
     public static final Progress NONE =
-        new Progress(false, NEVER, 0, NEVER, "", 0, 0, List.of(), NEVER, List.of());
+        new Progress(
+            false, NEVER, 0, NEVER, "", 0, 0, List.of(), NEVER, List.of(), ScheduleSkips.NONE);
 
     /** The maximum number of run outcomes that are kept. */
     static final int MAX_ENDS = 10;
@@ -173,32 +157,6 @@ public record Schedule(
     public Progress {
       waiting = List.copyOf(waiting);
       ends = List.copyOf(ends);
-    }
-
-    /** Creates progress without skips to warn about. */
-    public Progress(
-        boolean paused,
-        long nextMs,
-        int version,
-        long lastMs,
-        String lastWorkflowId,
-        long started,
-        long skipped,
-        List<Long> waiting,
-        long passedMs,
-        List<End> ends) {
-      this(
-          paused,
-          nextMs,
-          version,
-          lastMs,
-          lastWorkflowId,
-          started,
-          skipped,
-          waiting,
-          passedMs,
-          ends,
-          ScheduleSkips.NONE);
     }
 
     public Progress withSkips(ScheduleSkips newValue) {
@@ -394,20 +352,13 @@ public record Schedule(
   }
 
   private long hash(long sinceMs, Progress pauseState) {
-    byte[] bytes =
-        copyWith(draft -> {
-          draft.createdMs = sinceMs;
-          draft.progress = pauseState;
-          draft.revision = "";
-          draft.inputWrites = List.of();
-        })
-            .encode()
-            .toByteArray();
-    try {
-      return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(bytes)).getLong();
-    } catch (NoSuchAlgorithmException missing) {
-      throw new IllegalStateException("every Java platform has SHA-256", missing);
-    }
+    Schedule settings = copyWith(draft -> {
+      draft.createdMs = sinceMs;
+      draft.progress = pauseState;
+      draft.revision = "";
+      draft.inputWrites = List.of();
+    });
+    return ByteBuffer.wrap(Sha256.newDigest().digest(settings.encode().toByteArray())).getLong();
   }
 
   /** Returns the number of runs that were started or are buffered. */

@@ -234,7 +234,7 @@ class ClientCodecTest {
         new Request.AskFailingSteps("w"),
         new Request.ChangeRecovery(Request.ChangeRecovery.Kind.RESUME, List.of("a", "b"), "r"),
         new Request.Restart("id", 7, 2, "r"),
-        new Request.Restart("id", 7, 2, "r", 17),
+        new Request.Restart("id", 7, 2, "r", 17, "", false),
         new Request.Restart("id", 7, 2, "r", 0, "mia", true),
         new Request.Cancel("id", "r", "why", true),
         new Request.Cancel("id", "r", "why", true, 17, "mia"),

@@ -75,7 +75,7 @@ class ExpectedRunTest {
   }
 
   private Request.Restart restartRequest(long position, long run) {
-    return new Request.Restart("w", position, 0, "restart " + ++requests, run);
+    return new Request.Restart("w", position, 0, "restart " + ++requests, run, "", false);
   }
 
   private Request.Cancel terminateRequest(long run) {

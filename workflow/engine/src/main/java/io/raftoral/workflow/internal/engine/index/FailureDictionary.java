@@ -1,6 +1,5 @@
 package io.raftoral.workflow.internal.engine.index;
 
-import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.RunMatches;
 import io.raftoral.workflow.RunMatches.FailureCount;
 import io.raftoral.workflow.internal.base.Texts;
@@ -13,18 +12,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import org.slf4j.Logger;
 
 /**
  * A dictionary that assigns a number to each failure message. Messages that differ only in numbers
  * and IDs share an entry, so that runs with the same fault form one group. Not thread-safe.
  */
 final class FailureDictionary {
-  private static final Logger LOG = QueuedLog.of(FailureDictionary.class);
-
   /** The number for runs without a failure. */
   static final int NONE = 0;
 
@@ -46,7 +41,6 @@ final class FailureDictionary {
       Pattern.compile("[0-9a-fA-F]{8}-[0-9a-fA-F-]{27}|\\b[0-9a-fA-F]{16,}\\b|[0-9]+");
 
   private final Map<String, Integer> numbers = new HashMap<>();
-  private final AtomicBoolean numbersExplained = new AtomicBoolean();
   private final List<String> texts = new ArrayList<>();
 
   FailureDictionary() {
@@ -117,11 +111,6 @@ final class FailureDictionary {
 
   /** Evaluates a query for each entry. */
   FailureQuery.Verdict[] evaluate(FailureQuery query) {
-    if (query.hasDigits() && !numbersExplained.getAndSet(true)) {
-      LOG.warn(
-          "A failure search contains a number, which since release 0.5.0 matches only itself."
-              + " To match any number, write #, as in HTTP #");
-    }
     FailureQuery.Verdict[] verdicts = new FailureQuery.Verdict[texts.size()];
     Arrays.setAll(verdicts, number -> query.evaluate(displayText(number)));
     return verdicts;

@@ -86,11 +86,6 @@ final class FailureQuery {
     return core.substring(packagePrefix.length());
   }
 
-  /** Whether the query has a number, which release 0.4.0 treated as a wildcard. */
-  boolean hasDigits() {
-    return hasDigits;
-  }
-
   /** Evaluates the condition for an entry of the {@link FailureDictionary}. */
   Verdict evaluate(String entry) {
     String text = TextQuery.fold(entry);

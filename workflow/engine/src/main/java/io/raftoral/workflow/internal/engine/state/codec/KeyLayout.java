@@ -498,11 +498,6 @@ public final class KeyLayout {
     return slotKey(slot, ENDED, 2 * Long.BYTES).putLong(endedMs).putLong(run).array();
   }
 
-  /** Returns the range of a slot's runs that ended before {@code endedMs}. */
-  public Range endedBefore(int slot, long endedMs) {
-    return before(slot, ENDED, endedMs);
-  }
-
   /** Returns a key below all keys of a slot, and above those of earlier slots. */
   public byte[] slotStart(int slot) {
     return allocateKey(slot, (byte) 0, 0);

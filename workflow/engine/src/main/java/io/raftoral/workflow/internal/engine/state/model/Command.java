@@ -85,17 +85,6 @@ public sealed interface Command {
       boolean validated,
       boolean update)
       implements Command {
-    /** Creates a start whose signal is not validated. */
-    public StartWithOptions(
-        Start start,
-        String requestId,
-        IdReuse reuse,
-        String signal,
-        byte[] value,
-        boolean strict,
-        @Nullable QueueEntry queue) {
-      this(start, requestId, reuse, signal, value, strict, queue, false, false);
-    }
 
     @Override
     public long timeMs() {
@@ -128,19 +117,6 @@ public sealed interface Command {
       String requester,
       boolean validated)
       implements Command {
-    /** Creates a signal that is not validated. */
-    public Signal(
-        long timeMs,
-        String workflowId,
-        String requestId,
-        String name,
-        byte[] value,
-        boolean update,
-        long run,
-        boolean strict,
-        String requester) {
-      this(timeMs, workflowId, requestId, name, value, update, run, strict, requester, false);
-    }
 
     /** Creates a signal for the current run of the ID. */
     public Signal(
@@ -169,22 +145,11 @@ public sealed interface Command {
       String requester,
       boolean effectInFlight)
       implements Command {
-    /** Creates a request that interrupts no side effect. */
-    public Cancel(
-        long timeMs,
-        String id,
-        String requestId,
-        String reason,
-        boolean terminate,
-        long run,
-        String requester) {
-      this(timeMs, id, requestId, reason, terminate, run, requester, false);
-    }
 
     /** Creates a request for the current run of the ID. */
     public Cancel(
         long timeMs, String workflowId, String requestId, String reason, boolean terminate) {
-      this(timeMs, workflowId, requestId, reason, terminate, ANY_RUN, "");
+      this(timeMs, workflowId, requestId, reason, terminate, ANY_RUN, "", false);
     }
   }
 
@@ -212,10 +177,6 @@ public sealed interface Command {
       boolean effectInFlight,
       List<RunWarning> warnings)
       implements Command {
-    /** Creates a timeout that interrupts no side effect. */
-    public Expire(long timeMs, long run, int slot, boolean compensate, Epoch epoch) {
-      this(timeMs, run, slot, compensate, epoch, false, List.of());
-    }
   }
 
   /**
@@ -299,17 +260,6 @@ public sealed interface Command {
       Holder holder,
       List<Long> permitRequests)
       implements Command {
-    /** Creates the command for a run without pending permit requests. */
-    public Sleep(
-        long timeMs,
-        long run,
-        int slot,
-        Epoch epoch,
-        long revision,
-        long wakeMs,
-        List<RunActivity> activities) {
-      this(timeMs, run, slot, epoch, revision, wakeMs, activities, Holder.NOBODY, List.of());
-    }
   }
 
   /**
@@ -429,10 +379,6 @@ public sealed interface Command {
 
     /** A prefix of a branch's journal, as encoded outcomes. */
     public record BranchPrefix(BranchPath branch, List<ByteString> outcomes, List<Long> timesMs) {
-      /** Creates a prefix whose outcomes get the time of the restart. */
-      public BranchPrefix(BranchPath branch, List<ByteString> outcomes) {
-        this(branch, outcomes, List.of());
-      }
     }
   }
 
@@ -579,10 +525,6 @@ public sealed interface Command {
       long missedCount,
       boolean coalesces)
       implements Command {
-    /** Creates the command for a schedule without further missed times. */
-    public ScheduleDue(long timeMs, String id, long dueMs, long nextMs, int version) {
-      this(timeMs, id, dueMs, nextMs, version, dueMs, 0, false);
-    }
   }
 
   /**

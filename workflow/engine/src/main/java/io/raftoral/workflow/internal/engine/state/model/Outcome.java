@@ -113,11 +113,6 @@ public sealed interface Outcome {
       return new InboxEntry(
           sequence, requestId, name, changed, update, strict, validated, arrivedMs);
     }
-
-    /** Creates an entry that is neither strict nor validated. */
-    public InboxEntry(long sequence, String requestId, String name, byte[] value, boolean update) {
-      this(sequence, requestId, name, value, update, false, false);
-    }
   }
 
   /**
@@ -166,17 +161,6 @@ public sealed interface Outcome {
     /** Marks an input that was not recorded. */
     public static final byte[] NO_INPUT = {};
 
-    /** Creates an attempt without a recorded failure handling. */
-    public EffectDone(
-        String name,
-        int attempt,
-        Result result,
-        byte[] arguments,
-        byte[] input,
-        Map<String, Long> counts) {
-      this(name, attempt, result, arguments, input, counts, null, "");
-    }
-
     /** Whether the step waits for an operator after this attempt. */
     public boolean awaitsOperator() {
       return handling != null && handling.awaitsOperator();
@@ -194,7 +178,7 @@ public sealed interface Outcome {
 
     /** Creates an attempt without recorded arguments. */
     public EffectDone(String name, int attempt, Result result) {
-      this(name, attempt, result, ArgumentFingerprints.UNKNOWN, NO_INPUT, Map.of());
+      this(name, attempt, result, ArgumentFingerprints.UNKNOWN, NO_INPUT, Map.of(), null, "");
     }
   }
 

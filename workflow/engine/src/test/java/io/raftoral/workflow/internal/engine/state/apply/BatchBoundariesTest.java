@@ -35,7 +35,7 @@ class BatchBoundariesTest {
   private Command queuedStart(String id) {
     Command.Start start = new Command.Start(nowMs, id, "t", 1, JSON, 500_000, Map.of());
     return new Command.StartWithOptions(
-        start, id, IdReuse.NEVER, "", JSON, false, QueueEntry.in("q"));
+        start, id, IdReuse.NEVER, "", JSON, false, QueueEntry.in("q"), false, false);
   }
 
   private Command change(Request.ChangeQueue.Kind kind) {

@@ -79,7 +79,9 @@ class ExpiryIndexTest {
             "",
             JSON,
             false,
-            null));
+            null,
+            false,
+            false));
     RunInfo newer = Objects.requireNonNull(reader.info("a"));
     apply(new Command.ExpireFinished(200, COMPLETED, 200, 10, 10));
     assertThat(reader.storedRunCount()).isEqualTo(1);

@@ -140,7 +140,9 @@ class ManyKeysTest {
             "",
             new byte[] {'1'},
             false,
-            QueueEntry.in("q").withKey(key)));
+            QueueEntry.in("q").withKey(key),
+            false,
+            false));
   }
 
   /** Releases permits until none is held, and returns the requests in grant order. */

@@ -16,6 +16,7 @@ import io.raftoral.workflow.internal.engine.state.model.Command;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.engine.state.store.StateReader;
 import io.raftoral.workflow.internal.wire.Schedule;
+import io.raftoral.workflow.internal.wire.ScheduleSkips;
 import io.raftoral.workflow.internal.wire.UnknownCommandException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -125,7 +126,8 @@ class OpenBatchTest {
   void aBatchEndsWhenSmallCommandsHaveWrittenLargeValues() {
     ScheduleTiming timing = ScheduleTiming.every(Duration.ofMinutes(1));
     Schedule.Progress due =
-        new Schedule.Progress(false, 1, 1, 0, "", 0, 0, List.of(), 0, List.of());
+        new Schedule.Progress(
+            false, 1, 1, 0, "", 0, 0, List.of(), 0, List.of(), ScheduleSkips.NONE);
     Schedule schedule =
         new Schedule(
             "s",
@@ -140,7 +142,8 @@ class OpenBatchTest {
     apply(CommandCodec.encode(new Command.CreateSchedule(1, schedule, "r")));
 
     for (long dueMs = 1; dueMs <= 10; dueMs++) {
-      apply(CommandCodec.encode(new Command.ScheduleDue(dueMs, "s", dueMs, dueMs + 1, 1)));
+      apply(CommandCodec.encode(new Command.ScheduleDue(
+          dueMs, "s", dueMs, dueMs + 1, 1, dueMs, 0, false)));
     }
 
     assertThat(applier.meta().openRuns()).isEqualTo(10);

@@ -21,6 +21,7 @@ import io.raftoral.workflow.internal.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.engine.state.store.StateImage;
 import io.raftoral.workflow.internal.engine.state.store.StateReader;
+import io.raftoral.workflow.internal.wire.Holder;
 import io.raftoral.workflow.internal.wire.Result;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -72,7 +73,16 @@ class StepsTest {
   }
 
   private static Command sleepCommand(long revision) {
-    return new Command.Sleep(300, RUN.run(), RUN.slot(), Epoch.of(1), revision, 900, List.of());
+    return new Command.Sleep(
+        300,
+        RUN.run(),
+        RUN.slot(),
+        Epoch.of(1),
+        revision,
+        900,
+        List.of(),
+        Holder.NOBODY,
+        List.of());
   }
 
   private void apply(Command... commands) {

@@ -13,6 +13,7 @@ import io.raftoral.workflow.internal.engine.state.model.Epoch;
 import io.raftoral.workflow.internal.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.internal.wire.Holder;
 import io.raftoral.workflow.internal.wire.Schedule;
+import io.raftoral.workflow.internal.wire.ScheduleSkips;
 import io.raftoral.workflow.internal.wire.TypeVersion;
 import java.time.Duration;
 import java.time.ZoneId;
@@ -49,7 +50,8 @@ class CommandCodecTest {
             3,
             List.of(1L, 2L),
             5,
-            List.of(new Schedule.End(6, 8, RunStatus.TIMED_OUT)));
+            List.of(new Schedule.End(6, 8, RunStatus.TIMED_OUT)),
+            ScheduleSkips.NONE);
     for (OverlapPolicy overlap : OverlapPolicy.values()) {
       assertRoundTrips(
           new Command.CreateSchedule(1, schedule(cron, overlap, Schedule.Progress.NONE), "r"));
@@ -68,8 +70,8 @@ class CommandCodecTest {
       assertRoundTrips(
           new Command.ChangeSchedule(1, "nightly", "r", action, 9, List.of(3L, 4L), 2, "3f-1"));
     }
-    assertRoundTrips(new Command.ScheduleDue(1, "nightly", 8, 9, 2));
-    assertRoundTrips(new Command.ScheduleDue(1, "nightly", 8, Schedule.NEVER, 2));
+    assertRoundTrips(new Command.ScheduleDue(1, "nightly", 8, 9, 2, 8, 0, false));
+    assertRoundTrips(new Command.ScheduleDue(1, "nightly", 8, Schedule.NEVER, 2, 8, 0, false));
     assertRoundTrips(new Command.ScheduleDue(1, "nightly", 8, 19, 2, 17, 3, false));
     assertRoundTrips(new Command.ScheduleDue(1, "nightly", 8, 19, 2, 17, 3, true));
     assertRoundTrips(new Command.RetimeSchedule(1, "nightly", 8, 9));
@@ -81,9 +83,9 @@ class CommandCodecTest {
     ByteString outcome = ByteString.copyFromUtf8("outcome");
     List<Command.Restart.BranchPrefix> parts =
         List.of(
-            new Command.Restart.BranchPrefix(BranchPath.MAIN, List.of(outcome)),
-            new Command.Restart.BranchPrefix(BranchPath.MAIN.child(3, 1), List.of()));
-    InboxEntry signal = new InboxEntry(1, "r", "go", INPUT, true);
+            new Command.Restart.BranchPrefix(BranchPath.MAIN, List.of(outcome), List.of()),
+            new Command.Restart.BranchPrefix(BranchPath.MAIN.child(3, 1), List.of(), List.of()));
+    InboxEntry signal = new InboxEntry(1, "r", "go", INPUT, true, false, false);
     Command.Restart restart = new Command.Restart(1, "w", 7, 2, parts, List.of(signal), 3, "f");
     assertThat(decodeAmongOthers(CommandCodec.encode(restart)))
         .usingRecursiveComparison()
@@ -107,7 +109,7 @@ class CommandCodecTest {
             new Command.NodeTypes(
                 3, "n3", List.of(new TypeVersion("a", 1), new TypeVersion("b", 7))),
             "r"));
-    assertRoundTrips(new Command.ScheduleDue(1, "nightly", 8, 9, 2));
+    assertRoundTrips(new Command.ScheduleDue(1, "nightly", 8, 9, 2, 8, 0, false));
     assertRoundTrips(
         new Command.RemoveFinished(
             1, 2, true, List.of(new Command.RunRef(4, 5)), List.of(new Command.RunRef(6, 7))));
