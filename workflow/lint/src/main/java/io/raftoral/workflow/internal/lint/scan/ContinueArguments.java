@@ -12,13 +12,18 @@ import io.raftoral.workflow.internal.bytecode.ClassIndex.Declared;
 import io.raftoral.workflow.internal.bytecode.SourceNames;
 import io.raftoral.workflow.internal.weave.WorkflowShape;
 import io.raftoral.workflow.lint.Rule;
+import java.lang.classfile.AttributedElement;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.CodeModel;
 import java.lang.classfile.Instruction;
 import java.lang.classfile.Label;
 import java.lang.classfile.Opcode;
+import java.lang.classfile.Signature;
+import java.lang.classfile.Signature.ClassTypeSig;
+import java.lang.classfile.Signature.TypeArg;
 import java.lang.classfile.TypeKind;
+import java.lang.classfile.attribute.SignatureAttribute;
 import java.lang.classfile.instruction.ArrayLoadInstruction;
 import java.lang.classfile.instruction.ConstantInstruction;
 import java.lang.classfile.instruction.ConvertInstruction;
@@ -28,6 +33,7 @@ import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.classfile.instruction.LabelTarget;
 import java.lang.classfile.instruction.LoadInstruction;
 import java.lang.classfile.instruction.LocalVariable;
+import java.lang.classfile.instruction.LocalVariableType;
 import java.lang.classfile.instruction.NewObjectInstruction;
 import java.lang.classfile.instruction.NewReferenceArrayInstruction;
 import java.lang.classfile.instruction.OperatorInstruction;
@@ -37,6 +43,7 @@ import java.lang.constant.MethodTypeDesc;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -48,6 +55,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ContinueArguments {
   private static final ClassDesc OPTIONS = ClassDesc.of("io.raftoral.workflow.ContinueOptions");
+  private static final ClassDesc SERIALIZABLE = ClassDesc.of("java.io.Serializable");
 
   /** Stands for the literal {@code null}. */
   private static final ClassDesc NULL = CD_Void;
@@ -126,7 +134,7 @@ final class ContinueArguments {
     // Several arguments are one JSON array, and a last one of unknown type may be the options.
     boolean mayFit =
         count == 0
-            || count == 1 && (parameters.isEmpty() || mayBeArray(arguments.getFirst()))
+            || count == 1 && (parameters.isEmpty() || mayHoldAll(arguments.getFirst(), parameters))
             || parameters.size() == 1 && mayBeArray(parameters.getFirst())
             || count == Math.max(1, parameters.size()) + 1
                 && (arguments.getLast().equals(CD_Object) || arguments.getLast().equals(NULL));
@@ -196,9 +204,9 @@ final class ContinueArguments {
     return switch (last) {
       case InvokeInstruction call when call.name().equalsString("<init>") ->
           call.owner().asSymbol();
-      case InvokeInstruction call -> call.typeSymbol().returnType();
+      case InvokeInstruction call -> resultOf(call);
       case InvokeDynamicInstruction dynamic -> dynamic.typeSymbol().returnType();
-      case FieldInstruction field -> field.typeSymbol();
+      case FieldInstruction field -> typeOfField(field);
       case TypeCheckInstruction cast -> cast.type().asSymbol();
       case ConstantInstruction constant when constant.opcode() == Opcode.ACONST_NULL -> NULL;
       case ConstantInstruction constant when constant.constantValue() instanceof String ->
@@ -208,24 +216,74 @@ final class ContinueArguments {
     };
   }
 
+  private ClassDesc resultOf(InvokeInstruction call) {
+    Declared callee =
+        index.resolve(
+            call.owner().asInternalName(), call.name().stringValue(), call.type().stringValue());
+    return signatureOf(callee == null ? null : callee.method())
+        .flatMap(generic -> asArray(generic.asMethodSignature().result()))
+        .orElse(call.typeSymbol().returnType());
+  }
+
+  private ClassDesc typeOfField(FieldInstruction field) {
+    return signatureOf(index.field(field.owner().asInternalName(), field.name().stringValue()))
+        .flatMap(generic -> asArray(generic.asTypeSignature()))
+        .orElse(field.typeSymbol());
+  }
+
+  private static Optional<SignatureAttribute> signatureOf(@Nullable AttributedElement member) {
+    return member == null ? Optional.empty() : member.findAttribute(Attributes.signature());
+  }
+
+  /** Returns {@code E[]} for a JDK collection of {@code E}, which has the same JSON. */
+  private Optional<ClassDesc> asArray(Signature type) {
+    return type instanceof ClassTypeSig collection
+            && ClassIndex.isPlatform(collection.className())
+            && mayBeArray(collection.classDesc())
+            && collection.typeArgs().size() == 1
+            && collection.typeArgs().getFirst() instanceof TypeArg.Bounded argument
+            && argument.wildcardIndicator() != TypeArg.Bounded.WildcardIndicator.SUPER
+            && argument.boundType() instanceof ClassTypeSig element
+        ? Optional.of(element.classDesc().arrayType())
+        : Optional.empty();
+  }
+
   private ClassDesc typeOfVariable(int slot) {
+    for (CodeElement each : flow.code) {
+      if (each instanceof LocalVariableType variable
+          && variable.slot() == slot
+          && isIn(variable.startScope(), variable.endScope())
+          && asArray(variable.signatureSymbol()).orElse(null) instanceof ClassDesc array) {
+        return array;
+      }
+    }
     for (CodeElement each : flow.code) {
       if (each instanceof LocalVariable variable
           && variable.slot() == slot
-          && flow.indexOf(variable.startScope()) <= at
-          && at < flow.indexOf(variable.endScope())) {
+          && isIn(variable.startScope(), variable.endScope())) {
         return variable.typeSymbol();
       }
     }
     // Without debug information, only the parameters' types are known.
     int next = ClassIndex.isStatic(method.method()) ? 0 : 1;
-    for (ClassDesc parameter : method.method().methodTypeSymbol().parameterList()) {
+    List<ClassDesc> parameters = method.method().methodTypeSymbol().parameterList();
+    List<Signature> generic =
+        signatureOf(method.method())
+            .map(each -> each.asMethodSignature().arguments())
+            .orElse(List.of());
+    for (int i = 0; i < parameters.size(); i++) {
       if (next == slot) {
-        return parameter;
+        return generic.size() == parameters.size()
+            ? asArray(generic.get(i)).orElse(parameters.get(i))
+            : parameters.get(i);
       }
-      next += TypeKind.from(parameter).slotSize();
+      next += TypeKind.from(parameters.get(i)).slotSize();
     }
     return CD_Object;
+  }
+
+  private boolean isIn(Label start, Label end) {
+    return flow.indexOf(start) <= at && at < flow.indexOf(end);
   }
 
   /** Returns by how many values an instruction grows the stack; null if that is not known. */
@@ -260,6 +318,15 @@ final class ContinueArguments {
     return type.equals(CD_String)
         ? "string"
         : NUMBER.matcher(type.descriptorString()).matches() ? "number" : "";
+  }
+
+  /** Whether one value may be the array of all arguments, and not just a parameter's list. */
+  private boolean mayHoldAll(ClassDesc type, List<ClassDesc> parameters) {
+    boolean hasList =
+        parameters.stream().anyMatch(each -> !each.equals(CD_Object) && mayBeArray(each));
+    return type.isArray() && hasList
+        ? mayBeArray(type.componentType()) || type.componentType().equals(SERIALIZABLE)
+        : mayBeArray(type);
   }
 
   private boolean mayBeArray(ClassDesc type) {
