@@ -10,5 +10,7 @@ COPY bin /opt/raftoral/bin
 COPY lib /opt/raftoral/lib
 # RocksDB and network buffers are outside the heap, and need as much again.
 ENV RAFTORAL_JAVA_OPTS="-XX:MaxRAMPercentage=50 -XX:MaxDirectMemorySize=256m"
+# Creates the AOT cache, which every container would otherwise create again.
+RUN /opt/raftoral/bin/raftoral --version
 VOLUME /data
 ENTRYPOINT ["/opt/raftoral/bin/raftoral"]

@@ -13,6 +13,7 @@
       <outputDirectory>bin</outputDirectory>
       <fileMode>0755</fileMode>
     </file>
+    <file><source>../cli/src/main/distribution/aot-cache.sh</source><outputDirectory>bin</outputDirectory></file>
     <file><source>../cli/src/main/distribution/Dockerfile</source></file>
     <file><source>../LICENSE</source></file>
   </files>
