@@ -90,8 +90,6 @@ import org.jspecify.annotations.Nullable;
  * their {@link Requester} alone.
  */
 public final class ProtocolClient implements RaftoralClient, ClientProvider.JsonCalls {
-  static final Payloads PAYLOADS = Payloads.ofRequests();
-
   private final Requester requester;
   private volatile boolean isClosed;
 
@@ -301,7 +299,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   public <I, O extends @Nullable Object> WorkflowHandle<O> start(
       WorkflowType<I, O> type, String id, I input, StartOptions options) {
     byte[] json =
-        PAYLOADS
+        Payloads.ofRequests()
             .rejectingLoss()
             .encode("the input of workflow \"" + id + "\"", type.inputType(), input);
     long run = start(type.name(), type.version(), id, json, options);
@@ -316,7 +314,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
 
   @Override
   public void complete(String token, Object result) {
-    completeJson(token, json(PAYLOADS, "the result of a completion", result));
+    completeJson(token, json(Payloads.ofRequests(), "the result of a completion", result));
   }
 
   @Override
@@ -325,7 +323,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
     String what = "the result of completion " + completion.name();
     try {
       // The JSON is embedded in the response, so it must be exactly one value.
-      if (PAYLOADS.decode(what, Object.class, bytes(resultJson)) == null) {
+      if (Payloads.ofRequests().decode(what, Object.class, bytes(resultJson)) == null) {
         throw new RefusedException(RefusedException.Code.BAD_REQUEST, what + " must not be null");
       }
     } catch (PayloadException malformed) {
@@ -397,7 +395,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
     String result =
         startAndUpdateJson(type, id, input, update, json("the value of update " + update, value));
     return (R)
-        PAYLOADS
+        Payloads.ofRequests()
             .trusted()
             .decode(
                 "the result of update " + update + " of workflow \"" + id + "\"",
@@ -409,7 +407,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   public <I> String startAndUpdateJson(
       WorkflowType<I, ?> type, String id, I input, String update, String json) {
     byte[] inputJson =
-        PAYLOADS
+        Payloads.ofRequests()
             .rejectingLoss()
             .encode("the input of workflow \"" + id + "\"", type.inputType(), input);
     return sendStartAndUpdate(type.name(), type.version(), id, inputJson, update, json);
@@ -523,7 +521,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   public <I, O extends @Nullable Object> CompletableFuture<WorkflowHandle<O>> startAsync(
       WorkflowType<I, O> type, String id, I input) {
     byte[] json =
-        PAYLOADS
+        Payloads.ofRequests()
             .rejectingLoss()
             .encode("the input of workflow \"" + id + "\"", type.inputType(), input);
     StartCall start = prepareStart(type.name(), type.version(), id, json, options);
@@ -645,7 +643,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
             new Request.CompleteStep(id, requestId, step, number, at, bytes(json), callerIdentity));
     return (Request.CompleteStep.Response)
         Objects.requireNonNull(
-            PAYLOADS.decode(
+            Payloads.ofRequests().decode(
                 "the response",
                 Request.CompleteStep.Response.class,
                 expected(Answer.Answered.class, answer).json()));
@@ -1028,7 +1026,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
 
   @Override
   public Schedules schedules() {
-    return new ProtocolSchedules(this::ask, PAYLOADS, this::declare);
+    return new ProtocolSchedules(this::ask, Payloads.ofRequests(), this::declare);
   }
 
   private void declare(ScheduleDeclaration declaration) {
@@ -1168,7 +1166,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
         String loss =
             completed.rejectsRenames()
                 ? DecodingLoss.find(
-                    new TypedValue(PAYLOADS, Object.class, value),
+                    new TypedValue(Payloads.ofRequests(), Object.class, value),
                     completed.resultJson(),
                     DecodingLoss.ALL_DECLARED)
                 : null;
@@ -1178,7 +1176,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
         if (loss != null
             && isView
             && !ResultViews.readsNothing(
-                new TypedValue(PAYLOADS, Object.class, value), completed.resultJson())) {
+                new TypedValue(Payloads.ofRequests(), Object.class, value), completed.resultJson())) {
           ValueWarnings.once(
               loss, "a " + completed.resultType() + " is read as another class: " + loss);
         } else if (loss != null) {
@@ -1206,7 +1204,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"})
   private static <O extends @Nullable Object> O result(String id, Type resultType, byte[] json) {
     Object value =
-        PAYLOADS.trusted().decode("the result of workflow \"" + id + "\"", resultType, json);
+        Payloads.ofRequests().trusted().decode("the result of workflow \"" + id + "\"", resultType, json);
     return (O) value;
   }
 
@@ -1276,7 +1274,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   }
 
   static String json(String what, @Nullable Object value) {
-    return json(PAYLOADS.rejectingLoss(), what, value);
+    return json(Payloads.ofRequests().rejectingLoss(), what, value);
   }
 
   private static String json(Payloads codec, String what, @Nullable Object value) {

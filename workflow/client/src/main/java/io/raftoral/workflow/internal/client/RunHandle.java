@@ -163,7 +163,7 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, 
   }) // the result is null only if R is nullable
   private <R extends @Nullable Object> R decoded(String what, Type type, String json) {
     return (R)
-        ProtocolClient.PAYLOADS
+        Payloads.ofRequests()
             .trusted()
             .decode(what + " of workflow \"" + id + "\"", type, ProtocolClient.bytes(json));
   }
@@ -195,7 +195,7 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, 
     return json -> {
       T value = this.<T>decoded("variable " + variable, type.type(), Payloads.text(json));
       // As for results, the type may be a partial view, but must read something.
-      TypedValue read = new TypedValue(ProtocolClient.PAYLOADS, type.type(), value);
+      TypedValue read = new TypedValue(Payloads.ofRequests(), type.type(), value);
       String loss = DecodingLoss.find(read, json, DecodingLoss.ALL_DECLARED);
       if (loss != null && (value instanceof Boolean || ResultViews.readsNothing(read, json))) {
         throw new PayloadException(

@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -56,9 +55,11 @@ public final class Payloads {
     }
   }
 
-  /** The usual variant of each codec, by its ordinal. Each is created on its first use. */
-  private static final AtomicReferenceArray<@Nullable Payloads> INSTANCES =
-      new AtomicReferenceArray<>(Codec.values().length);
+  /**
+   * The usual variant of each codec, which is created on its first use. A client that encodes no
+   * value does not initialize Jackson.
+   */
+  private static final Map<Codec, Payloads> INSTANCES = new ConcurrentHashMap<>();
 
   private final Codec codec;
 
@@ -106,14 +107,12 @@ public final class Payloads {
             .withAttribute(Elements.STABLE, true);
   }
 
-  @SuppressWarnings("EnumOrdinal") // The index is not stored.
   static Payloads of(Codec codec) {
-    Payloads known = INSTANCES.get(codec.ordinal());
+    Payloads known = INSTANCES.get(codec);
     if (known != null) {
       return known;
     }
-    INSTANCES.compareAndSet(
-        codec.ordinal(), null, new Payloads(codec, codec.decoder(), false, false));
+    INSTANCES.putIfAbsent(codec, new Payloads(codec, codec.decoder(), false, false));
     return of(codec);
   }
 
