@@ -51,7 +51,7 @@ final class WatchCheck {
 
     void add(List<Outcome.JournalEntry> entries) {
       for (Outcome.JournalEntry entry : entries) {
-        if (entry.outcome() instanceof Outcome.Assigned(_, Result.Value value)) {
+        if (entry.outcome() instanceof Outcome.Assigned(_, Result.Value value, _)) {
           values.add(value.json());
         }
       }

@@ -15,7 +15,8 @@ import java.time.temporal.ChronoUnit;
  * @param kind the kind of operation, such as {@code assign} or {@code effect}
  * @param name the name of the variable, side effect, computation or other target; empty if there is
  *     none
- * @param value the outcome as JSON, or the stack trace of a failure
+ * @param value the outcome as JSON, or the stack trace of a failure. For a replicated collection,
+ *     it may be only the change
  * @param term the Raft term of the leader that computed the outcome, or the owner's epoch if
  *     workflows are distributed (see {@link Owners})
  * @param key the {@link EffectContext#attemptKey} of a side effect attempt, which for the first

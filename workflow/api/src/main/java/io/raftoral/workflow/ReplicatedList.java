@@ -1,9 +1,11 @@
 package io.raftoral.workflow;
 
 import io.raftoral.workflow.internal.base.BulkCheckpoints;
+import io.raftoral.workflow.internal.base.CollectionChange;
 import io.raftoral.workflow.internal.base.InheritedVariables;
+import io.raftoral.workflow.internal.base.PersistentList;
+import io.raftoral.workflow.internal.base.RecordedRule;
 import java.util.AbstractList;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -20,24 +22,28 @@ import org.jspecify.annotations.Nullable;
  * final field without {@code @Replicated}: {@code private final ReplicatedList<Item> items = new
  * ReplicatedList<>("items");}.
  *
- * <p>Each checkpoint contains the whole list, so it suits tens of elements, not thousands: keep a
- * growing collection in an ordinary field, which replay rebuilds. A bulk operation, such as {@link
- * #sort} or {@link #removeIf}, is one checkpoint, unless its callback waits or calls a side effect.
- * As in a {@code LinkedList}, its callback sees the changes so far, and an exception keeps them.
- * Methods of {@code Collections} such as {@code reverse}, {@code shuffle} and {@code swap} set each
- * element separately, so apply them to a copy.
+ * <p>A checkpoint contains only the changed range, but the whole list must fit the size limit of a
+ * value. A bulk operation, such as {@link #sort} or {@link #removeIf}, is one checkpoint, unless
+ * its callback waits or calls a side effect. As in a {@code LinkedList}, its callback sees the
+ * changes so far, and an exception keeps them. Methods of {@code Collections} such as {@code
+ * reverse}, {@code shuffle} and {@code swap} set each element separately, so apply them to a copy.
  *
  * <p>Elements must not be mutated in place and must survive a JSON round trip. Use the list only on
  * the workflow's own thread. Outside a run it behaves as an ordinary list.
  */
 public final class ReplicatedList<E> extends AbstractList<E> {
+  private static final int UNCHANGED = Integer.MAX_VALUE;
+
   private final String name;
   private List<E> elements = List.of();
 
   /** The working copy of the bulk operation in progress, or null. */
   private @Nullable List<E> draft;
 
-  private boolean draftChanged;
+  /** How many elements at the start and at the end of the draft are unchanged. */
+  private int draftHead;
+
+  private int draftTail;
 
   /**
    * Creates an empty list.
@@ -84,37 +90,33 @@ public final class ReplicatedList<E> extends AbstractList<E> {
 
   @Override
   public void add(int index, E element) {
-    List<E> newElements = editable();
-    newElements.add(index, Objects.requireNonNull(element));
-    assign(newElements);
+    splice(index, 0, List.of(element));
     modCount++;
   }
 
   /** Adds all elements with one checkpoint. */
   @Override
   public boolean addAll(Collection<? extends E> added) {
-    List<E> newElements = editable();
-    boolean modified = newElements.addAll(added);
-    if (modified) {
-      assign(newElements);
+    List<E> copy = List.copyOf(added);
+    if (!copy.isEmpty()) {
+      splice(size(), 0, copy);
       modCount++;
     }
-    return modified;
+    return !copy.isEmpty();
   }
 
   @Override
   public E set(int index, E element) {
-    List<E> newElements = editable();
-    E previous = newElements.set(index, Objects.requireNonNull(element));
-    assign(newElements);
+    List<E> added = List.of(element);
+    E previous = get(Objects.checkIndex(index, size()));
+    splice(index, 1, added);
     return previous;
   }
 
   @Override
   public E remove(int index) {
-    List<E> newElements = editable();
-    E previous = newElements.remove(index);
-    assign(newElements);
+    E previous = get(Objects.checkIndex(index, size()));
+    splice(index, 1, List.of());
     modCount++;
     return previous;
   }
@@ -122,8 +124,8 @@ public final class ReplicatedList<E> extends AbstractList<E> {
   /** Removes all elements with one checkpoint. */
   @Override
   public void clear() {
-    if (!elements().isEmpty()) {
-      assign(new ArrayList<>());
+    if (!isEmpty()) {
+      splice(0, size(), List.of());
       modCount++;
     }
   }
@@ -189,8 +191,9 @@ public final class ReplicatedList<E> extends AbstractList<E> {
         || !run.hasBulkCheckpoints()) {
       return operation.getAsBoolean();
     }
-    draft = new ArrayList<>(elements);
-    draftChanged = false;
+    draft = PersistentList.copyOf(elements);
+    draftHead = UNCHANGED;
+    draftTail = UNCHANGED;
     try {
       return run.deferCheckpoint(operation, this::recordDraft);
     } finally {
@@ -201,17 +204,13 @@ public final class ReplicatedList<E> extends AbstractList<E> {
   private void recordDraft() {
     List<E> finished = draft;
     draft = null;
-    if (finished != null && draftChanged) {
-      assign(finished);
+    if (finished != null && draftHead != UNCHANGED) {
+      assign(finished, draftHead, draftTail);
     }
   }
 
   private boolean isDrafting() {
     return draft != null && !Workflow.isEffect() && !InheritedVariables.areBound();
-  }
-
-  private List<E> editable() {
-    return isDrafting() ? elements() : new ArrayList<>(elements());
   }
 
   /**
@@ -223,18 +222,42 @@ public final class ReplicatedList<E> extends AbstractList<E> {
     return current != null && isDrafting() ? current : InheritedVariables.valueOf(name, elements);
   }
 
-  private void assign(List<E> newElements) {
+  /** Replaces {@code count} elements from {@code index} on. */
+  private void splice(int index, int count, List<E> added) {
+    if (index < 0 || index > size()) {
+      throw new IndexOutOfBoundsException("Index: " + index + ", Size: " + size());
+    }
+    int tail = size() - index - count;
+    List<E> after = PersistentList.copyOf(elements()).splice(index, count, added);
     if (isDrafting()) {
-      draft = newElements;
-      draftChanged = true;
-      return;
+      draft = after;
+      draftHead = Math.min(draftHead, index);
+      draftTail = Math.min(draftTail, tail);
+    } else {
+      assign(after, index, tail);
     }
-    if (Workflow.isRunning()) {
-      Workflow.context()
-          .<List<E>>replicated(name, List.class, elements)
-          .set(List.copyOf(newElements));
+  }
+
+  /**
+   * Records new contents, whose first {@code head} and last {@code tail} elements are unchanged.
+   */
+  private void assign(List<E> after, int head, int tail) {
+    if (!Workflow.isRunning()) {
+      elements = after;
+    } else if (Workflow.context() instanceof BulkCheckpoints run
+        && run.has(RecordedRule.COLLECTION_CHANGES)) {
+      List<E> before = elements();
+      List<E> added = List.copyOf(after.subList(head, after.size() - tail));
+      List<E> removed = List.copyOf(before.subList(head, before.size() - tail));
+      List<Object> operation = List.of(CollectionChange.SPLICE, head, removed.size());
+      run.recordChange(
+          name, List.class, new CollectionChange<>(before, after, operation, added, removed));
+      elements = after;
+    } else {
+      List<E> whole = List.copyOf(after);
+      Workflow.context().<List<E>>replicated(name, List.class, elements).set(whole);
+      elements = whole;
     }
-    elements = List.copyOf(newElements);
   }
 
   /** A sublist or reversed view whose bulk operations are one checkpoint too. */

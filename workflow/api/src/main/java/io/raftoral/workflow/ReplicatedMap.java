@@ -1,13 +1,16 @@
 package io.raftoral.workflow;
 
 import io.raftoral.workflow.internal.base.BulkCheckpoints;
+import io.raftoral.workflow.internal.base.CollectionChange;
 import io.raftoral.workflow.internal.base.InheritedVariables;
+import io.raftoral.workflow.internal.base.PersistentMap;
 import io.raftoral.workflow.internal.base.RecordedRule;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.Spliterator;
@@ -19,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  * Declare it as a final field without {@code @Replicated}: {@code private final
  * ReplicatedMap<String, Integer> stock = new ReplicatedMap<>("stock");}.
  *
- * <p>Each checkpoint contains the whole map, so it suits tens of entries, not thousands: keep a
- * growing map in an ordinary field, which replay rebuilds. Values must not be mutated in place, and
- * keys and values must survive a JSON round trip. Entries and iterators are read-only. Use the map
- * only on the workflow's own thread. Outside a run it behaves as an ordinary map.
+ * <p>A checkpoint contains only the changed entries, but the whole map must fit the size limit of a
+ * value. Values must not be mutated in place, and keys and values must survive a JSON round trip.
+ * Entries and iterators are read-only. Use the map only on the workflow's own thread. Outside a run
+ * it behaves as an ordinary map.
  */
 public final class ReplicatedMap<K, V> extends AbstractMap<K, V> {
   private final String name;
@@ -58,9 +61,8 @@ public final class ReplicatedMap<K, V> extends AbstractMap<K, V> {
 
   @Override
   public @Nullable V put(K key, V value) {
-    Map<K, V> newEntries = new LinkedHashMap<>(entries());
-    V previous = newEntries.put(key, value);
-    assign(newEntries);
+    V previous = get(key);
+    putAll(Collections.singletonMap(key, value));
     return previous;
   }
 
@@ -68,20 +70,22 @@ public final class ReplicatedMap<K, V> extends AbstractMap<K, V> {
   @Override
   public void putAll(Map<? extends K, ? extends V> added) {
     if (!added.isEmpty()) {
-      Map<K, V> newEntries = new LinkedHashMap<>(entries());
-      newEntries.putAll(added);
-      assign(newEntries);
+      Map<K, V> replaced = select(added.keySet());
+      // A key that is present stays, and an equal one may have other JSON.
+      Map<K, V> written = new LinkedHashMap<>(replaced);
+      written.putAll(added);
+      Map<K, V> after = PersistentMap.copyOf(entries()).with(written);
+      assign(after, CollectionChange.PUT, written, replaced);
     }
   }
 
   @Override
   public @Nullable V remove(Object key) {
-    if (!entries().containsKey(key)) {
-      return null;
+    V previous = get(key);
+    if (containsKey(key)) {
+      Map<K, V> after = PersistentMap.copyOf(entries()).without(key);
+      assign(after, CollectionChange.REMOVE, Map.of(), select(Collections.singleton(key)));
     }
-    Map<K, V> newEntries = new LinkedHashMap<>(entries());
-    V previous = newEntries.remove(key);
-    assign(newEntries);
     return previous;
   }
 
@@ -89,7 +93,7 @@ public final class ReplicatedMap<K, V> extends AbstractMap<K, V> {
   @Override
   public void clear() {
     if (!entries().isEmpty()) {
-      assign(new LinkedHashMap<>());
+      assign(new LinkedHashMap<>(), CollectionChange.REMOVE, Map.of(), entries());
     }
   }
 
@@ -132,10 +136,31 @@ public final class ReplicatedMap<K, V> extends AbstractMap<K, V> {
     return InheritedVariables.valueOf(name, entries);
   }
 
-  private void assign(Map<K, V> newEntries) {
-    if (Workflow.isRunning()) {
-      Workflow.context().<Map<K, V>>replicated(name, Map.class, entries).set(newEntries);
+  /** Returns the current entries that have one of these keys. */
+  private Map<K, V> select(Set<?> keys) {
+    PersistentMap<K, V> current = PersistentMap.copyOf(entries());
+    Map<K, V> found = new LinkedHashMap<>();
+    for (Object key : keys) {
+      Map.Entry<K, V> entry = current.entry(key);
+      if (entry != null) {
+        found.put(entry.getKey(), entry.getValue());
+      }
     }
-    entries = newEntries;
+    return found;
+  }
+
+  private void assign(Map<K, V> after, String operation, Map<K, V> added, Map<K, V> removed) {
+    if (Workflow.isRunning()) {
+      if (Workflow.context() instanceof BulkCheckpoints run
+          && run.has(RecordedRule.COLLECTION_CHANGES)) {
+        var change = new CollectionChange<>(entries, after, List.of(operation), added, removed);
+        run.recordChange(name, Map.class, change);
+      } else {
+        Workflow.context()
+            .<Map<K, V>>replicated(name, Map.class, entries)
+            .set(new LinkedHashMap<>(after));
+      }
+    }
+    entries = after;
   }
 }

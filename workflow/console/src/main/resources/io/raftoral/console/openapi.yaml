@@ -2090,8 +2090,8 @@ components:
               position: {type: integer, format: int64}
               branch: {type: string}
               time: {type: string, format: date-time}
-              kind: {type: string, description: "`assign`, or how a list or map was changed"}
-              value: {$ref: "#/components/schemas/Value"}
+              kind: {type: string, description: "`assign`"}
+              value: {$ref: "#/components/schemas/Value", description: "For a list or map, the whole value or a change: `[\"splice\", index, count, elements]`, `[\"put\", entries]` or `[\"remove\", entries]`"}
         more: {type: boolean, description: "Whether there are older changes"}
 
     ReplicaList:

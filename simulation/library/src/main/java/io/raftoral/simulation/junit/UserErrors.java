@@ -243,8 +243,7 @@ final class UserErrors {
             + " changed the value of replicated variable "
             + variable
             + " in place. Only assignments are recorded, so search and describe miss the change, and so do queries"
-            + " unless the lint reports it; assign the changed value, or use ReplicatedList or ReplicatedMap"
-            + " for tens of elements, and an ordinary field for more";
+            + " unless the lint reports it; assign the changed value, or use ReplicatedList or ReplicatedMap";
     if (mutations.add(message)) {
       LOG.warn("{}", message);
     }

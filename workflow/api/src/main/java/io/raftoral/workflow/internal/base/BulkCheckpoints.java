@@ -7,6 +7,9 @@ public interface BulkCheckpoints {
   /** Whether the run has a rule that older stored runs lack. */
   boolean has(RecordedRule rule);
 
+  /** Assigns a collection's variable, in a run with {@link RecordedRule#COLLECTION_CHANGES}. */
+  <T> void recordChange(String variable, Class<? super T> type, CollectionChange<T> change);
+
   /** Returns false if the run's journal is older, and has a checkpoint per changed element. */
   boolean hasBulkCheckpoints();
 

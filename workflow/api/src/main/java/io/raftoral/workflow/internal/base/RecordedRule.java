@@ -238,6 +238,9 @@ public enum RecordedRule {
   /** The entry set of a replicated map is a view, and not a snapshot. */
   MAP_ENTRY_VIEWS(Scope.JOURNAL, 11),
 
+  /** A replicated collection may record a change instead of its whole contents. */
+  COLLECTION_CHANGES(Scope.JOURNAL, 11),
+
   // Exceptions. Each row protects the entries of code that inspected a replayed exception.
 
   /**

@@ -233,6 +233,11 @@ public final class Payloads {
     return checked(what, type, value, encode(stableWriter, stableWriters, what, type, value));
   }
 
+  /** Like {@link #encodeStable}, for a value that has passed its checks before. */
+  public byte[] encodeAgain(String what, Type type, @Nullable Object value) {
+    return encode(stableWriter, stableWriters, what, type, value);
+  }
+
   /** Encodes a value that was just decoded, and so has no state to lose. */
   byte[] encodeDecoded(Type type, @Nullable Object value) {
     return encode(writer, writers, "a value", type, value);

@@ -217,7 +217,8 @@ public final class WorkflowEngine implements StateMachine {
             reader, this.types::searchable, this.types.searchable(), config.envelopes());
     requests = new EngineRequests(config, this.types, capabilities, reader, clock);
     VariableChanges changes =
-        new VariableChanges(reader, this.types, capabilities, () -> clusterId + "/" + origin);
+        new VariableChanges(
+            reader, this.types, capabilities, config.envelopes(), () -> clusterId + "/" + origin);
     waits = new Waits(reader, this::isAwake, this.types, changes::read);
     index =
         new RunIndex(

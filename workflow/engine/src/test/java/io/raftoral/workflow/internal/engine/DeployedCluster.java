@@ -8,6 +8,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.annotated.Registration;
 import io.raftoral.workflow.internal.bytecode.CodeFingerprint;
+import io.raftoral.workflow.internal.engine.cluster.EngineConfig;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Request;
 import io.raftoral.workflow.lint.LintPolicy;
@@ -16,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /** Three nodes whose workflow code is replaced node by node. */
@@ -30,8 +32,13 @@ final class DeployedCluster {
   private int requests;
 
   DeployedCluster(OwnersMode owners, WorkflowType<?, ?>... types) {
+    this(owners, config -> config, types);
+  }
+
+  DeployedCluster(
+      OwnersMode owners, UnaryOperator<EngineConfig> change, WorkflowType<?, ?>... types) {
     typeName = types[0].name();
-    three = TestCluster.unopened(3, config -> config, types);
+    three = TestCluster.unopened(3, change, types);
     Map<Class<?>, Integer> builds = new HashMap<>();
     three.fingerprints =
         type ->

@@ -3,21 +3,13 @@ package io.raftoral.workflow.internal.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.ReplicatedList;
-import io.raftoral.workflow.ReplicatedMap;
-import io.raftoral.workflow.RunWarning;
-import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowContext;
-import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.annotation.Query;
-import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.internal.base.OldRules;
 import io.raftoral.workflow.internal.wire.Request;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
@@ -132,61 +124,5 @@ class ReplicatedCollectionsTest {
     Scenarios.make(Scenarios.Trouble.ALL_RESTART, cluster.nodes);
     cluster.signal("go", "");
     cluster.assertResult("[99, 2, 5, 2, 0, 6, 3, 4]");
-  }
-
-  @Test
-  void aCollectionThatKeepsGrowingWarnsOnceWithTheRemedy() {
-    RacingCluster cluster =
-        RacingCluster.running(
-            RacingCluster.type((context, _) -> {
-              List<String> list = new ReplicatedList<>("list");
-              Map<Integer, String> map = new ReplicatedMap<>("map");
-              Map<Integer, String> small = new ReplicatedMap<>("small");
-              for (int i = 0; i < 150; i++) {
-                list.add("x".repeat(400));
-                map.put(i, list.getLast());
-                small.put(i % 10, list.getLast());
-              }
-              return context.receive("go", String.class) + map.size() / small.size();
-            }));
-    Scenarios.make(Scenarios.Trouble.LEADER_CRASHES, cluster.nodes);
-    cluster.signal("go", "");
-    cluster.assertResult("15");
-    assertThat(cluster.warnings("w"))
-        .allMatch(warning -> warning.count() == 1)
-        .map(RunWarning::message)
-        .satisfiesExactlyInAnyOrder(
-            message -> assertThat(message).contains("variable list", "ordinary field"),
-            message -> assertThat(message).contains("variable map", "ordinary field"));
-  }
-
-  @DistributedWorkflow(name = "w")
-  public static class EventLog {
-    private final List<String> events = new ArrayList<>();
-
-    public String run(String input) {
-      Workflow.await(() -> events.size() == 2);
-      return String.join(input, events);
-    }
-
-    @Signal
-    public void add(String event) {
-      events.add(event);
-    }
-
-    @Query
-    public int count() {
-      return events.size();
-    }
-  }
-
-  @Test
-  void theAdvisedOrdinaryFieldPassesTheLintAndSurvivesARestart() {
-    RacingCluster cluster = RacingCluster.running(WorkflowType.of(EventLog.class));
-    cluster.signal("add", "a");
-    Scenarios.make(Scenarios.Trouble.ALL_RESTART, cluster.nodes);
-    cluster.signal("add", "b");
-    cluster.assertResult("ab");
-    assertThat(cluster.warningKinds()).isEmpty();
   }
 }

@@ -12,14 +12,10 @@ import java.util.Map;
 
 /** Reports which {@code @Replicated} fields of a workflow class cannot be replicated. */
 final class FieldChecks {
-  private static final String UNLESS_LARGE =
-      " (each change writes all elements: for more than tens of them, only remove @Replicated, and replay rebuilds the field)";
   private static final String USE_MAP =
-      "remove @Replicated, declare it as ReplicatedMap, make it final with the value new ReplicatedMap<>(\"name\"), and call put instead of assigning it"
-          + UNLESS_LARGE;
+      "remove @Replicated, declare it as ReplicatedMap, make it final with the value new ReplicatedMap<>(\"name\"), and call put instead of assigning it";
   private static final String USE_LIST =
-      "remove @Replicated, declare it as ReplicatedList, make it final with the value new ReplicatedList<>(\"name\"), and call add instead of assigning it"
-          + UNLESS_LARGE;
+      "remove @Replicated, declare it as ReplicatedList, make it final with the value new ReplicatedList<>(\"name\"), and call add instead of assigning it";
   private static final Map<String, String> ADVICE_BY_MUTABLE_TYPE = new LinkedHashMap<>();
 
   static {

@@ -145,7 +145,11 @@ final class StoredRun implements FinishedRun {
   @Override
   public Map<String, String> variables() {
     Map<String, String> variables = new LinkedHashMap<>();
-    reader.variables(info).forEach((name, value) -> variables.put(name, json(value)));
+    reader
+        .variables(info)
+        .forEach((name, value) ->
+            variables.put(
+                name, json(value.readSealed(config.envelopes(), Envelopes::isCodecOutage))));
     // A deleted run would appear to have no variables.
     var _ = required(reader.headOrNull(info.slot(), run()), run());
     return variables;

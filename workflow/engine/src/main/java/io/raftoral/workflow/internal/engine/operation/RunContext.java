@@ -17,6 +17,7 @@ import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.analysis.Initialization;
 import io.raftoral.workflow.internal.base.BulkCheckpoints;
+import io.raftoral.workflow.internal.base.CollectionChange;
 import io.raftoral.workflow.internal.base.RecordedRule;
 import io.raftoral.workflow.internal.bytecode.CallScanner;
 import io.raftoral.workflow.internal.engine.operation.OldRunSupport.StartMessages;
@@ -48,12 +49,14 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.WeakHashMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -78,6 +81,12 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
 
   /** Whether an edition 1 run has begun to record its calls of services. */
   private volatile boolean hasServiceSteps;
+
+  /**
+   * The contents of each collection that has made the last assignment of its name. Several branches
+   * and collections can use one name, and a recorded change applies to its last value.
+   */
+  final Map<String, Object> recordedCollections = new ConcurrentHashMap<>();
 
   private final RunCounts counts;
   private final HandlerBranches handlers = new HandlerBranches(this);
@@ -678,6 +687,11 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
   /** The ledger's scope around the calling code. */
   WorkScope work() {
     return branch().sagas().work();
+  }
+
+  @Override
+  public <T> void recordChange(String name, Class<? super T> type, CollectionChange<T> change) {
+    ((Variable<T>) this.<T>replicated(name, type, change.before())).change(change);
   }
 
   @Override

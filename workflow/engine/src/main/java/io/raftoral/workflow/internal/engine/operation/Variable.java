@@ -1,20 +1,22 @@
 package io.raftoral.workflow.internal.engine.operation;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.raftoral.workflow.ReplicatedVar;
-import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.internal.analysis.Initialization;
+import io.raftoral.workflow.internal.base.CollectionChange;
 import io.raftoral.workflow.internal.base.InheritedVariables;
 import io.raftoral.workflow.internal.base.RecordedRule;
 import io.raftoral.workflow.internal.engine.replica.Branch;
 import io.raftoral.workflow.internal.engine.replica.Operation;
 import io.raftoral.workflow.internal.engine.replica.RunProgram;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
+import io.raftoral.workflow.internal.payload.Payloads;
 import io.raftoral.workflow.internal.payload.TypedValue;
 import io.raftoral.workflow.internal.wire.Result;
 import java.lang.reflect.Type;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
-import java.util.Map;
+import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -24,10 +26,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Variable<T extends @Nullable Object>
     implements ReplicatedVar<T>, RunProgram.DeclaredVariable {
-  /** Smaller collections are cheap to rewrite. */
-  private static final int LARGE_COLLECTION_BYTES = 16 << 10;
-
-  private static final int REWRITES_BEFORE_WARNING = 100;
+  /** A larger collection is not watched for mutations, which would encode it at every change. */
+  private static final int MAX_WATCHED_BYTES = 16 << 10;
 
   private final RunContext context;
   private final Branch owner;
@@ -43,8 +43,8 @@ public final class Variable<T extends @Nullable Object>
   /** The JSON size of the last assigned value. */
   private int valueBytes;
 
-  /** How often a large collection was assigned. */
-  private int largeRewrites;
+  /** The JSON size of the changes that were recorded since the last whole value. */
+  private long changeBytes;
 
   /** The value when it was assigned; null unless a {@link MutationListener} watches it. */
   private byte @Nullable [] watchedJson;
@@ -91,6 +91,8 @@ public final class Variable<T extends @Nullable Object>
   void refineType(Type refinedType) {
     if (!refinedType.equals(type)) {
       type = refinedType;
+      // The elements may now have another encoding.
+      context.recordedCollections.remove(name);
       watchedJson = encodeIfWatched();
     }
   }
@@ -115,41 +117,110 @@ public final class Variable<T extends @Nullable Object>
 
   @Override
   public void set(T newValue) {
+    Branch writer = writer();
+    Operation.Assign whole = whole(newValue);
+    record(writer, whole);
+    context.recordedCollections.remove(name);
+    value = newValue;
+    watchedJson = isWatched() ? whole.json() : null;
+    onAssigned(whole.json().length);
+  }
+
+  /**
+   * Records a change of a collection. Records the whole collection instead once the changes
+   * outweigh it, which bounds what a reader applies, and at most doubles what is written.
+   */
+  @SuppressWarnings("ReferenceEquality") // each version of a collection is another object
+  void change(CollectionChange<T> change) {
+    Branch writer = writer();
+    byte[] added = encodeChecked(change.added());
+    Operation.Assign delta = delta(change);
+    byte[] removed = context.payloads().encodeAgain(what(), type, change.removed());
+    // Each element is followed by a comma or the closing bracket.
+    int bytes =
+        Math.max(
+            2,
+            1
+                + elementBytes(valueBytes)
+                + elementBytes(added.length)
+                - elementBytes(removed.length));
+    boolean recordsChange =
+        context.recordedCollections.get(name) == change.before()
+            && changeBytes + delta.json().length < bytes
+            && bytes <= context.services().maxValueBytes(context.info())
+            // An application's Jackson module may encode collections in its own way.
+            && added[0] == (change.after() instanceof List ? '[' : '{');
+    Operation.Assign operation =
+        recordsChange
+            ? delta.or(() -> whole(change.after()))
+            : whole(change.after()).or(() -> delta);
+    // Another build may have chosen the other form. The count then restarts too, or the replay
+    // would encode the whole collection at every later change.
+    boolean isChange = record(writer, operation) && recordsChange;
+    changeBytes = isChange ? changeBytes + delta.json().length : 0;
+    context.recordedCollections.put(name, change.after());
+    value = change.after();
+    int newBytes = recordsChange ? bytes : operation.json().length;
+    watchedJson = newBytes <= MAX_WATCHED_BYTES ? encodeIfWatched() : null;
+    onAssigned(newBytes);
+  }
+
+  private static int elementBytes(int collectionBytes) {
+    return collectionBytes <= 2 ? 0 : collectionBytes - 1;
+  }
+
+  private Operation.Assign whole(T newValue) {
+    TypedValue typed = new TypedValue(context.payloads(), encodingType(), newValue);
+    return new Operation.Assign(name, encodeChecked(newValue), typed, false, null);
+  }
+
+  private Operation.Assign delta(CollectionChange<T> change) {
+    List<Object> parts = new ArrayList<>(change.operation());
+    List<Type> types = new ArrayList<>(parts.stream().map(Object::getClass).toList());
+    parts.add(change.operand());
+    types.add(type);
+    var typed = new TypedValue(context.payloads(), new Payloads.Parts(types), parts.toArray());
+    byte[] json = context.payloads().encodeAgain(what(), typed.type(), typed.value());
+    return new Operation.Assign(name, json, typed, true, null);
+  }
+
+  private byte[] encodeChecked(T checked) {
+    return context
+        .checkedPayloads()
+        .encodeStable(what() + " of " + context.info().workflowId(), encodingType(), checked);
+  }
+
+  private String what() {
+    return "variable " + name;
+  }
+
+  private Branch writer() {
     Branch writer = context.branch();
     if (writer != owner && !context.scheduler().sharesState()) {
       throw wrongBranchException("assigned");
     }
-    String what = "variable " + name;
-    byte[] json =
-        context
-            .checkedPayloads()
-            .encodeStable(what + " of " + context.info().workflowId(), encodingType(), newValue);
-    if (json.length >= LARGE_COLLECTION_BYTES
-        && (newValue instanceof Collection || newValue instanceof Map)
-        && ++largeRewrites == REWRITES_BEFORE_WARNING) {
-      context.warn(
-          RunWarning.CODE,
-          "every change of "
-              + what
-              + " writes the whole collection, which has grown to "
-              + json.length / 1024
-              + " KiB; keep it in an ordinary field, such as an ArrayList without @Replicated,"
-              + " which replay rebuilds, or change it in bulk, as with addAll or putAll");
-    }
+    return writer;
+  }
+
+  /** Records or replays an assignment, and returns whether the journal has it as a change. */
+  @CanIgnoreReturnValue
+  private boolean record(Branch writer, Operation.Assign assign) {
     Outcome outcome =
         writer.perform(
-            new Operation.Assign(
-                name, json, new TypedValue(context.payloads(), encodingType(), newValue)),
-            () -> new Outcome.Assigned(name, context.checkPayloadSize(what, json)));
-    if (outcome instanceof Outcome.Assigned assigned
-        && assigned.result() instanceof Result.Failure refused) {
-      throw RunContext.toException(what, refused);
+            assign,
+            () ->
+                new Outcome.Assigned(
+                    name, context.checkPayloadSize(what(), assign.json()), assign.isChange()));
+    if (outcome instanceof Outcome.Assigned(_, Result.Failure refused, _)) {
+      throw RunContext.toException(what(), refused);
     }
-    value = newValue;
-    watchedJson = isWatched() ? json : null;
-    if (json.length != valueBytes) {
-      owner.incarnation().chargeJsonBytes(json.length - valueBytes);
-      valueBytes = json.length;
+    return outcome instanceof Outcome.Assigned assigned && assigned.isChange();
+  }
+
+  private void onAssigned(int bytes) {
+    if (bytes != valueBytes) {
+      owner.incarnation().chargeJsonBytes(bytes - valueBytes);
+      valueBytes = bytes;
     }
     // The instrumented code of an annotated workflow class reports the assignment itself, after it
     // has also set the field.

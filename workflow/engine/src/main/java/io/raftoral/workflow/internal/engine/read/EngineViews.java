@@ -262,7 +262,12 @@ public final class EngineViews {
               entry.author().epoch().value()));
     }
     Result result = head.status().ended() ? reader.result(info, head) : Result.UNKNOWN;
-    Map<String, byte[]> values = reader.variables(info);
+    // A description does not wait for the payload store.
+    Envelopes local = config.envelopes().withStore(null).withRelay(null);
+    Map<String, byte[]> values = new LinkedHashMap<>();
+    reader
+        .variables(info)
+        .forEach((name, value) -> values.put(name, value.readSealed(local, _ -> false)));
     List<byte[]> displayedValues = new ArrayList<>(values.values());
     displayedValues.add(info.input());
     if (result instanceof Result.Value value) {

@@ -4,6 +4,7 @@ import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RunState;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.TypeRef;
@@ -21,6 +22,7 @@ import io.raftoral.workflow.internal.engine.request.RequestErrors;
 import io.raftoral.workflow.internal.engine.request.RequestValues;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.engine.state.store.StateReader;
+import io.raftoral.workflow.internal.engine.state.store.StoredVariable;
 import io.raftoral.workflow.internal.payload.DecodingErrors;
 import io.raftoral.workflow.internal.payload.Envelopes;
 import io.raftoral.workflow.internal.payload.IncomingJson;
@@ -36,6 +38,7 @@ import io.raftoral.workflow.internal.wire.Result;
 import io.raftoral.workflow.internal.wire.SealedResults;
 import java.lang.reflect.Type;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -138,7 +141,7 @@ final class Queries {
           RefusedException.Code.UNAVAILABLE,
           "a run of workflow \"" + id + "\" was deleted during the query; try again");
     }
-    Map<String, byte[]> variables = reader.variablesAt(info, position);
+    Map<String, StoredVariable> variables = reader.variablesAt(info, position);
     WorkflowType<?, ?> type = types.find(info.type(), info.version());
     WorkflowQuery<?, ?> query = type == null ? null : type.queries().get(name);
     Runs localRuns = runs.get();
@@ -155,15 +158,16 @@ final class Queries {
           && type.code() instanceof ObjectQueries code) {
         query = onObject(query, code, workflow);
       } else {
-        replica
-            .variables()
-            .forEach(each -> variables.put(each.name(), ((Variable<?>) each).currentJson()));
+        for (ReplicatedVar<?> each : replica.variables()) {
+          byte[] json = ((Variable<?>) each).currentJson();
+          variables.put(each.name(), new StoredVariable(each.name(), () -> List.of(json)));
+        }
       }
     }
     if (query != null) {
       return execute(statusAt(newest, run, position), info, query, request, variables);
     }
-    byte[] variable = variables.get(name);
+    byte[] variable = read(variables.get(name));
     if (variable == null && localRuns != null) {
       variable = localRuns.initialValue(info.run(), name);
     }
@@ -234,10 +238,21 @@ final class Queries {
         plain -> envelopes.seal(envelopes.forTransfer().offload(id, plain)), json);
   }
 
-  /** Decrypts a stored value. A missing key is retryable, because another node may have it. */
   private byte[] open(String what, byte[] stored) {
+    return opening(() -> envelopes.open(what, stored));
+  }
+
+  private byte @Nullable [] read(@Nullable StoredVariable variable) {
+    return variable == null ? null : opening(() -> variable.read(envelopes));
+  }
+
+  /**
+   * Runs code that opens stored values. A missing key is retryable, because another node may have
+   * it.
+   */
+  static byte[] opening(Supplier<byte[]> code) {
     try {
-      return envelopes.open(what, stored);
+      return code.get();
     } catch (PayloadException withoutKey) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE, String.valueOf(withoutKey.getMessage()));
@@ -250,7 +265,7 @@ final class Queries {
       RunInfo info,
       WorkflowQuery<A, R> query,
       Request.Query request,
-      Map<String, byte[]> variables) {
+      Map<String, StoredVariable> variables) {
     byte[] argumentJson = request.argumentJson();
     String what = "query " + query.name() + " of " + info.workflowId();
     boolean hasReadState = false;
@@ -301,9 +316,9 @@ final class Queries {
   private final class CommittedRunState implements RunState {
     private final RunStatus status;
     private final RunInfo info;
-    private final Map<String, byte[]> variables;
+    private final Map<String, StoredVariable> variables;
 
-    CommittedRunState(RunStatus status, RunInfo info, Map<String, byte[]> variables) {
+    CommittedRunState(RunStatus status, RunInfo info, Map<String, StoredVariable> variables) {
       this.status = status;
       this.info = info;
       this.variables = variables;
@@ -366,7 +381,7 @@ final class Queries {
     }
 
     private byte @Nullable [] stored(String name) {
-      byte[] json = variables.get(name);
+      byte[] json = read(variables.get(name));
       if (json == null) {
         refuseIfPresent(
             "variable " + name + " of " + info.workflowId(),

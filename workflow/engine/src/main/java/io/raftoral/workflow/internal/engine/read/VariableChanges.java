@@ -20,6 +20,7 @@ import io.raftoral.workflow.internal.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.internal.engine.state.model.RunHead;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.engine.state.store.StateReader;
+import io.raftoral.workflow.internal.payload.Envelopes;
 import io.raftoral.workflow.internal.payload.ValueReference;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Request;
@@ -46,6 +47,7 @@ public final class VariableChanges {
   private final StateReader reader;
   private final WorkflowTypes types;
   private final ClusterCapabilities capabilities;
+  private final Envelopes envelopes;
   private final Supplier<String> cluster;
 
   /** Creates the reader. {@code cluster} identifies the cluster, and changes with a restore. */
@@ -53,10 +55,12 @@ public final class VariableChanges {
       StateReader reader,
       WorkflowTypes types,
       ClusterCapabilities capabilities,
+      Envelopes envelopes,
       Supplier<String> cluster) {
     this.reader = reader;
     this.types = types;
     this.capabilities = capabilities;
+    this.envelopes = envelopes;
     this.cluster = cluster;
   }
 
@@ -143,9 +147,11 @@ public final class VariableChanges {
     AssignmentCause cause = new AssignmentCause(previous);
     for (JournalEntry entry :
         reader.journal(info, BranchPath.MAIN, at.position(), last + 1, limit)) {
-      if (entry.outcome() instanceof Outcome.Assigned(String name, Result.Value value)
-          && name.equals(request.variable())) {
-        bytes += ValueReference.sizeOf(value.json());
+      if (entry.outcome() instanceof Outcome.Assigned assigned
+          && assigned.result() instanceof Result.Value value
+          && assigned.variable().equals(request.variable())) {
+        byte[] json = assigned.isChange() ? collection(info, assigned, entry) : value.json();
+        bytes += ValueReference.sizeOf(json);
         if (bytes > PAGE_BYTES && !entries.isEmpty()) {
           break;
         }
@@ -153,8 +159,7 @@ public final class VariableChanges {
         boolean copied = entry.author().incarnation() == 0;
         at = at.after(entry, true);
         entries.add(
-            new Answer.Changes.Entry(
-                value.json(), at.encode(), restarted, copied, cause.isMessage(entry)));
+            new Answer.Changes.Entry(json, at.encode(), restarted, copied, cause.isMessage(entry)));
         cause = new AssignmentCause(entry);
       } else {
         at = at.after(entry, false);
@@ -176,6 +181,14 @@ public final class VariableChanges {
     return reader.result(info, reader.head(info)) instanceof Result.Failure failure
         ? Answer.Failed.of(status, failure)
         : deleted(info.workflowId());
+  }
+
+  /** Returns the whole collection after a change, as a query would send it. */
+  private byte[] collection(RunInfo info, Outcome.Assigned change, JournalEntry entry) {
+    return Queries.opening(() -> {
+      byte[] json = reader.value(info, change, entry.position()).read(envelopes);
+      return envelopes.seal(envelopes.forTransfer().offload(info.workflowId(), json));
+    });
   }
 
   private WatchCursor start(Request.AwaitChanges request, RunInfo info, long last) {

@@ -46,7 +46,7 @@ public sealed interface Operation {
       case Assign a ->
           recorded instanceof Outcome.Assigned r
               && r.variable().equals(a.variable)
-              && (!(r.result() instanceof Result.Value v) || a.value.isSameAs(a.json, v.json()));
+              && (!(r.result() instanceof Result.Value v) || a.inFormOf(r).isSameAs(v.json()));
       case Effect e ->
           recorded instanceof Outcome.EffectDone r
                   && r.name().equals(e.name)
@@ -118,7 +118,7 @@ public sealed interface Operation {
       case Assign a ->
           recorded instanceof Outcome.Assigned r
               && r.variable().equals(a.variable)
-              && isEvolved(a.value, new Result.Value(a.json), r.result());
+              && a.inFormOf(r).isEvolvedFrom(r.result());
       case UpdateResponse a ->
           recorded instanceof Outcome.Answered r
               && r.requestId().equals(a.requestId)
@@ -453,8 +453,37 @@ public sealed interface Operation {
     return values.apply(Texts.cut(Payloads.text(json), MAX_VALUE_CHARS));
   }
 
-  /** Assigns a replicated variable. */
-  record Assign(String variable, byte[] json, TypedValue value) implements Operation {
+  /**
+   * Assigns a replicated variable.
+   *
+   * @param isChange see {@link Outcome.Assigned}
+   * @param otherForm for a collection, encodes the whole value if this is a change, and vice versa.
+   *     The owner chooses between them by size, which may differ in another build
+   */
+  record Assign(
+      String variable,
+      byte[] json,
+      TypedValue value,
+      boolean isChange,
+      @Nullable Supplier<Assign> otherForm)
+      implements Operation {
+    /** Returns this operation with the same assignment in its other form. */
+    public Assign or(Supplier<Assign> other) {
+      return new Assign(variable, json, value, isChange, other);
+    }
+
+    private Assign inFormOf(Outcome.Assigned recorded) {
+      return recorded.isChange() == isChange || otherForm == null ? this : otherForm.get();
+    }
+
+    private boolean isSameAs(byte[] recorded) {
+      return value.isSameAs(json, recorded);
+    }
+
+    private boolean isEvolvedFrom(Result recorded) {
+      return isEvolved(value, new Result.Value(json), recorded);
+    }
+
     @Override
     public boolean equals(@Nullable Object other) {
       return other instanceof Assign that

@@ -116,7 +116,7 @@ final class SealedOutcomes {
     return switch (outcome) {
       case Outcome.Assigned a -> {
         Result result = results.apply(a.result());
-        yield result == a.result() ? a : new Outcome.Assigned(a.variable(), result);
+        yield result == a.result() ? a : new Outcome.Assigned(a.variable(), result, a.isChange());
       }
       case Outcome.EffectDone e -> {
         Result result = results.apply(e.result());

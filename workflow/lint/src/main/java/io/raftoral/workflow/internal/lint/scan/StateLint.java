@@ -114,8 +114,7 @@ public final class StateLint {
         rules.unrecordedMutations().stream(),
         each -> each.what() + " changes replicated value " + each.target().name() + " in place",
         "only assignments are recorded, so search and describe miss the change, and queries must replay the run;"
-            + " assign the changed value, or use ReplicatedList or ReplicatedMap"
-            + " for tens of elements, and an ordinary field for more");
+            + " assign the changed value, or use ReplicatedList or ReplicatedMap");
     report(
         Rule.SHARED_STATE,
         rules.select(each -> each.kind() == Kind.THROW_AFTER_ASSIGNMENT),

@@ -39,6 +39,7 @@ import io.raftoral.workflow.internal.wire.QueueCodec;
 import io.raftoral.workflow.internal.wire.Result;
 import io.raftoral.workflow.internal.wire.UnknownCommandException;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -52,7 +53,26 @@ public final class OutcomeCodec {
   /** The bytes with which a tagged outcome starts: the key of field 100. */
   private static final ByteString TAG_PREFIX = ByteString.fromHex("a206");
 
+  /** Precedes the value of a change. No JSON, envelope or reference starts with it. */
+  private static final ByteString CHANGE_PREFIX = ByteString.copyFromUtf8("+");
+
   private OutcomeCodec() {}
+
+  /** Returns the result of an assignment as it is stored. */
+  static Result storedResult(Assigned assigned) {
+    return assigned.isChange() && assigned.result() instanceof Result.Value value
+        ? new Result.Value(CHANGE_PREFIX.concat(ByteString.copyFrom(value.json())).toByteArray())
+        : assigned.result();
+  }
+
+  /** The inverse of {@link #storedResult}. */
+  static Assigned assigned(String variable, Result stored) {
+    return stored instanceof Result.Value(byte[] json)
+            && json.length > 0
+            && json[0] == CHANGE_PREFIX.byteAt(0)
+        ? new Assigned(variable, new Result.Value(Arrays.copyOfRange(json, 1, json.length)), true)
+        : new Assigned(variable, stored);
+  }
 
   /** Encodes an outcome for commands and the store. */
   public static byte[] encode(Outcome outcome) {
@@ -122,7 +142,7 @@ public final class OutcomeCodec {
           builder.setAssigned(
               WorkflowProto.Assigned.newBuilder()
                   .setVariable(a.variable())
-                  .setResult(Result.encode(a.result())));
+                  .setResult(Result.encode(storedResult(a))));
       case EffectDone e ->
           builder.setEffect(
               effectBuilder(e.handling())
@@ -231,7 +251,7 @@ public final class OutcomeCodec {
     return switch (outcome.getKindCase()) {
       case ASSIGNED -> {
         WorkflowProto.Assigned a = outcome.getAssigned();
-        yield new Assigned(a.getVariable(), Result.decode(a.getResult()));
+        yield assigned(a.getVariable(), Result.decode(a.getResult()));
       }
       case EFFECT -> {
         WorkflowProto.EffectDone e = outcome.getEffect();

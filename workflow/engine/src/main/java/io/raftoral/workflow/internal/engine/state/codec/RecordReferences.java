@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.internal.payload.ValueReference;
+import io.raftoral.workflow.internal.wire.Result;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -40,6 +41,10 @@ public final class RecordReferences {
                   visit(
                       RecordCodec.parse(WorkflowProto.Outcome.parser(), outcome.toByteArray()),
                       action));
+      case WorkflowProto.Assigned stored ->
+          visit(
+              Result.encode(OutcomeCodec.assigned("", Result.decode(stored.getResult())).result()),
+              action);
       case Message message -> visit(message.getAllFields().values(), action);
       case Collection<?> fields -> fields.forEach(each -> visit(each, action));
       case ByteString bytes ->

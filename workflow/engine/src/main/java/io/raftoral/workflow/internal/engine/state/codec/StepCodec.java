@@ -160,7 +160,7 @@ public final class StepCodec {
 
   public static byte @Nullable [] encode(Outcome outcome) {
     return switch (outcome) {
-      case Outcome.Assigned a when a.result() instanceof Result.Value value ->
+      case Outcome.Assigned a when OutcomeCodec.storedResult(a) instanceof Result.Value value ->
           OrderedFieldWriter.encode(out -> {
             int assigned = out.beginMessage(WorkflowProto.Outcome.ASSIGNED_FIELD_NUMBER);
             out.writeString(Assigned.VARIABLE_FIELD_NUMBER, a.variable());
@@ -202,7 +202,7 @@ public final class StepCodec {
     String variable = in.readString(Assigned.VARIABLE_FIELD_NUMBER);
     Result value = readValue(in, Assigned.RESULT_FIELD_NUMBER);
     in.endMessage(outer);
-    return value != null && in.isFullyRead() ? new Outcome.Assigned(variable, value) : null;
+    return value != null && in.isFullyRead() ? OutcomeCodec.assigned(variable, value) : null;
   }
 
   private static @Nullable Outcome decodeEffect(OrderedFieldReader in) throws IOException {

@@ -132,8 +132,18 @@ public sealed interface Outcome {
       ChildPolicy onParentClose,
       @Nullable QueueEntry queue) {}
 
-  /** A replicated variable was assigned. A failure means that the value was rejected. */
-  record Assigned(String variable, Result result) implements Outcome {}
+  /**
+   * A replicated variable was assigned. A failure means that the value was rejected.
+   *
+   * @param isChange whether the value is a change to the collection that the variable held before.
+   *     Needs format 11
+   */
+  record Assigned(String variable, Result result, boolean isChange) implements Outcome {
+    /** Creates the assignment of a whole value. */
+    public Assigned(String variable, Result result) {
+      this(variable, result, false);
+    }
+  }
 
   /**
    * One attempt of a side effect finished.

@@ -577,8 +577,8 @@ public sealed class StateReader permits StateWriter {
     throw new IllegalStateException("the journal of " + info + " does not end at position " + last);
   }
 
-  /** The variables of a run, in the order of their first assignment, as JSON. */
-  public Map<String, byte[]> variables(RunInfo info) {
+  /** The variables of a run, in the order of their first assignment. */
+  public Map<String, StoredVariable> variables(RunInfo info) {
     return variablesAt(info, Long.MAX_VALUE);
   }
 
@@ -586,12 +586,12 @@ public sealed class StateReader permits StateWriter {
    * Like {@link #variables}, without the assignments that follow {@code position} in the main
    * journal.
    */
-  public Map<String, byte[]> variablesAt(RunInfo info, long position) {
+  public Map<String, StoredVariable> variablesAt(RunInfo info, long position) {
     Map<String, WorkflowProto.VariableRef> found = new LinkedHashMap<>();
     forEach(
         keys.variables(info.slot(), info.run()),
         (key, value) -> found.put(KeyLayout.name(key), RecordCodec.decodeVariable(value)));
-    Map<String, byte[]> variables = new LinkedHashMap<>();
+    Map<String, StoredVariable> variables = new LinkedHashMap<>();
     found.entrySet().stream()
         .sorted(Comparator.comparingLong(variable -> variable.getValue().getFirst()))
         .forEach(variable -> {
@@ -599,48 +599,80 @@ public sealed class StateReader permits StateWriter {
           boolean isLater =
               last.getLast() > position
                   && RecordCodec.branch(last.getBranch()).equals(BranchPath.MAIN);
-          byte[] json =
+          StoredVariable value =
               isLater ? earlierValue(info, variable.getKey(), position) : assignedValue(info, last);
-          if (json != null) {
-            variables.put(variable.getKey(), json);
+          if (value != null) {
+            variables.put(variable.getKey(), value);
           }
         });
     return variables;
   }
 
-  /** Searches the main journal backwards for a variable's last value up to {@code position}. */
-  private byte @Nullable [] earlierValue(RunInfo info, String name, long position) {
-    byte[][] found = {null};
-    KeyLayout.Range journal = keys.journalFrom(info.slot(), info.run(), BranchPath.MAIN, 0);
+  private @Nullable StoredVariable earlierValue(RunInfo info, String name, long position) {
+    List<byte[]> parts = valueParts(info, name, position);
+    return parts.isEmpty() ? null : new StoredVariable(name, () -> parts);
+  }
+
+  /** Returns the value that an accepted assignment at {@code position} has given its variable. */
+  public StoredVariable value(RunInfo info, Outcome.Assigned assigned, long position) {
+    return new StoredVariable(
+        assigned.variable(),
+        () ->
+            assigned.isChange()
+                ? valueParts(info, assigned.variable(), position)
+                : List.of(((Result.Value) assigned.result()).json()));
+  }
+
+  /**
+   * Searches the main journal backwards from {@code position}, and returns a variable's last whole
+   * value followed by its changes; empty if there is none.
+   */
+  private List<byte[]> valueParts(RunInfo info, String name, long position) {
+    List<byte[]> parts = new ArrayList<>();
+    boolean[] isComplete = {false};
+    // A record's key is its last position. The scan starts at the record that contains this one.
+    KeyLayout.Range later = keys.journalFrom(info.slot(), info.run(), BranchPath.MAIN, position);
+    byte[][] end = {later.to()};
+    scan(
+        later,
+        (key, _) -> {
+          end[0] = Arrays.copyOf(key, key.length + 1);
+          return false;
+        });
     store.scanBackwards(
-        journal.from(),
-        journal.to(),
+        keys.journal(info.slot(), info.run(), BranchPath.MAIN, 0),
+        end[0],
         (key, record) -> {
           long last = KeyLayout.journalPosition(key);
           for (JournalEntry entry :
-              RecordCodec.decodeJournalEntries(last, record, 0, position + 1, Integer.MAX_VALUE)) {
-            if (entry.outcome() instanceof Outcome.Assigned assigned
+              RecordCodec.decodeJournalEntries(last, record, 0, position + 1, Integer.MAX_VALUE)
+                  .reversed()) {
+            if (!isComplete[0]
+                && entry.outcome() instanceof Outcome.Assigned assigned
                 && assigned.variable().equals(name)
                 && assigned.result() instanceof Result.Value value) {
-              found[0] = value.json();
+              parts.add(value.json());
+              isComplete[0] = !assigned.isChange();
             }
           }
-          return found[0] == null;
+          return !isComplete[0];
         });
-    return found[0];
+    return isComplete[0] ? parts.reversed() : List.of();
   }
 
-  /** The value of one variable as JSON, null if it was never assigned. */
+  /** Returns a variable {@linkplain StoredVariable#unopened unopened}; null if it has no value. */
   public byte @Nullable [] variable(RunInfo info, String name) {
     byte[] stored = get(keys.variable(info.slot(), info.run(), name));
-    return stored == null ? null : assignedValue(info, RecordCodec.decodeVariable(stored));
+    StoredVariable variable =
+        stored == null ? null : assignedValue(info, RecordCodec.decodeVariable(stored));
+    return variable == null ? null : variable.unopened();
   }
 
-  private byte @Nullable [] assignedValue(RunInfo info, WorkflowProto.VariableRef variable) {
+  private @Nullable StoredVariable assignedValue(RunInfo info, WorkflowProto.VariableRef variable) {
     return outcome(info, RecordCodec.branch(variable.getBranch()), variable.getLast())
                 instanceof Outcome.Assigned assigned
-            && assigned.result() instanceof Result.Value value
-        ? value.json()
+            && assigned.result() instanceof Result.Value
+        ? value(info, assigned, variable.getLast())
         : null;
   }
 

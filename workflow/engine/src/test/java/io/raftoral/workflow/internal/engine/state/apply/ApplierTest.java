@@ -260,10 +260,9 @@ class ApplierTest {
     apply(1, checkpoint(run, FIRST, 0, 1, assign("z", "1"), assign("a", "2"), assign("z", "3")));
     apply(1, checkpoint(run, FIRST, 0, 4, assign("m", "4"), assign("a", "5")));
 
-    Map<String, byte[]> variables = reader.variables(run);
-    assertThat(variables.keySet()).containsExactly("z", "a", "m");
-    assertThat(variables.get("z")).isEqualTo(json("3"));
-    assertThat(variables.get("a")).isEqualTo(json("5"));
+    assertThat(reader.variables(run).keySet()).containsExactly("z", "a", "m");
+    assertThat(reader.variable(run, "z")).isEqualTo(json("3"));
+    assertThat(reader.variable(run, "a")).isEqualTo(json("5"));
   }
 
   @Test
@@ -461,7 +460,8 @@ class ApplierTest {
     assertThat(positions(reader.journal(run, BranchPath.MAIN, 3, 3, 99))).isEmpty();
     assertThat(positions(reader.newestEntries(run, 7, 4))).containsExactly(3L, 4L, 5L, 6L);
     assertThat(positions(reader.newestEntries(run, 6, 2))).containsExactly(4L, 5L);
-    assertThat(reader.variables(run)).containsOnlyKeys("a", "b", "c").containsEntry("b", json("2"));
+    assertThat(reader.variables(run)).containsOnlyKeys("a", "b", "c");
+    assertThat(reader.variable(run, "b")).isEqualTo(json("2"));
     List<Long> paged = new ArrayList<>();
     byte[] pageCursor = new byte[0];
     do {
