@@ -17,7 +17,12 @@ import picocli.CommandLine.Spec;
       "",
       "Results depend on the machine, its disk and other load; compare only results from the same run.",
     },
-    subcommands = {CompareCommand.class, MemoryCommand.class, PartsCommand.class})
+    subcommands = {
+      FeaturesCommand.class,
+      CompareCommand.class,
+      MemoryCommand.class,
+      PartsCommand.class,
+    })
 public final class BenchCommand implements Runnable {
   @Spec private CommandSpec spec = CommandSpec.create();
 

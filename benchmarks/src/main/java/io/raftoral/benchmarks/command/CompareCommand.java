@@ -262,10 +262,6 @@ final class CompareCommand extends MeasuringCommand {
         64);
   }
 
-  private static Path root() {
-    return Path.of(System.getProperty("raftoral.root", "")).toAbsolutePath();
-  }
-
   private List<RoundResult> measure() throws IOException, InterruptedException {
     List<SystemSetup> systems = systems();
     ComparedOperation operation = systems.getFirst().operation();

@@ -63,6 +63,11 @@ abstract class MeasuringCommand implements Callable<Integer> {
     System.exit(new CommandLine(this).execute(args));
   }
 
+  /** Returns the checkout whose launcher started this JVM. */
+  static Path root() {
+    return Path.of(System.getProperty("raftoral.root", "")).toAbsolutePath();
+  }
+
   final Path parentDirectory() {
     if (!Files.isDirectory(parent)) {
       throw usage("--dir " + parent + " is not a directory");

@@ -33,6 +33,11 @@ final class ResultRow {
     return cell(heading, format.formatted(value.doubleValue()));
   }
 
+  /** Adds a value to both the table and the JSON object. */
+  ResultRow add(String heading, String field, String text) {
+    return cell(heading, text).field(field, text);
+  }
+
   ResultRow add(String heading, String field, String format, Number value) {
     return cell(heading, format, value).field(field, value);
   }

@@ -69,7 +69,7 @@ public final class ReplicatedReport {
                     + (windows.size() > 1 ? " (" + bar.note() + ")" : ""));
           }
           for (String field : List.of("maxMs", "retried", "failed", "unanswered")) {
-            cells.add((long) bar(system, windows, field).high());
+            cells.add(Math.round(bar(system, windows, field).high()));
           }
           lines.add(format.formatted(cells.toArray()));
         }));

@@ -9,6 +9,10 @@ public final class ChildJvm {
   /** The class path of this JVM. */
   public static final String CLASS_PATH = System.getProperty("java.class.path");
 
+  /** The flags without which a node prints warnings. */
+  public static final List<String> ACCESS_FLAGS =
+      List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow");
+
   private ChildJvm() {}
 
   /** Returns the flags of a JVM that starts quickly and is not measured. */
@@ -26,8 +30,7 @@ public final class ChildJvm {
   public static List<String> command(
       List<String> flags, String classPath, String mainClass, List<String> arguments) {
     List<String> command = new ArrayList<>(List.of(tool("java")));
-    command.add("--enable-native-access=ALL-UNNAMED");
-    command.add("--sun-misc-unsafe-memory-access=allow");
+    command.addAll(ACCESS_FLAGS);
     command.add("-Dio.raftoral.bootstrapWaitMs=0");
     command.addAll(flags);
     command.addAll(List.of("-cp", classPath, mainClass));

@@ -84,6 +84,18 @@ class BenchCommandTest {
   }
 
   @Test
+  void featuresAreTimedThroughEachInterfaceThatOffersThem() throws IOException {
+    // The exit code also depends on the times.
+    var _ = bench("features --only sagas,updates,history --via java,http");
+
+    assertThat(out.toString()).doesNotContain("FAILED");
+    assertThat(results())
+        .extracting(each -> each.path("feature").asString() + " " + each.path("via").asString())
+        .containsExactly(
+            "sagas java", "updates java", "updates http", "history java", "history http");
+  }
+
+  @Test
   void compareSavesResultsThatCanBeChartedLater() throws IOException {
     Path chart = temporary.resolve("chart.svg");
     runSuccessfully(
@@ -122,6 +134,7 @@ class BenchCommandTest {
   void invalidOptionsAreUsageErrors() throws IOException {
     assertThat(bench("")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(bench("compare --outstanding 0")).isEqualTo(CommandLine.ExitCode.USAGE);
+    assertThat(bench("features --only abacus")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(bench("compare --only abacus")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(bench("compare --workflows --transactions")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(bench("compare --only dbos,dbos-rows")).isEqualTo(CommandLine.ExitCode.USAGE);
@@ -131,6 +144,7 @@ class BenchCommandTest {
     assertThat(err.toString())
         .contains(
             "Specify a benchmark",
+            "--only accepts only steps, ",
             "--outstanding must be 1",
             "--five-steps cannot be combined",
             "is not an executable file",
