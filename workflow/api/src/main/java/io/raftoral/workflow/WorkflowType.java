@@ -12,6 +12,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
@@ -172,19 +173,7 @@ public record WorkflowType<I, O extends @Nullable Object>(
 
   /** Returns a copy with the given standby mode. */
   public WorkflowType<I, O> withStandby(Standby changed) {
-    return new WorkflowType<>(
-        name,
-        version,
-        inputClass,
-        resultClass,
-        code,
-        changed,
-        queries,
-        inputType,
-        resultType,
-        runsOn,
-        searchable,
-        suspendOn);
+    return copyWith(draft -> draft.standby = changed);
   }
 
   /**
@@ -194,19 +183,7 @@ public record WorkflowType<I, O extends @Nullable Object>(
    * is eligible.
    */
   public WorkflowType<I, O> withRunsOn(String label) {
-    return new WorkflowType<>(
-        name,
-        version,
-        inputClass,
-        resultClass,
-        code,
-        standby,
-        queries,
-        inputType,
-        resultType,
-        label,
-        searchable,
-        suspendOn);
+    return copyWith(draft -> draft.runsOn = label);
   }
 
   /**
@@ -220,19 +197,7 @@ public record WorkflowType<I, O extends @Nullable Object>(
    * @throws ConfigurationException if there are more than {@value #MAX_SEARCHABLE} names
    */
   public WorkflowType<I, O> withSearchable(String... names) {
-    return new WorkflowType<>(
-        name,
-        version,
-        inputClass,
-        resultClass,
-        code,
-        standby,
-        queries,
-        inputType,
-        resultType,
-        runsOn,
-        List.of(names),
-        suspendOn);
+    return copyWith(draft -> draft.searchable = List.of(names));
   }
 
   /**
@@ -249,19 +214,7 @@ public record WorkflowType<I, O extends @Nullable Object>(
    * open runs.
    */
   public WorkflowType<I, O> withSuspendOn(List<Class<? extends Throwable>> exceptions) {
-    return new WorkflowType<>(
-        name,
-        version,
-        inputClass,
-        resultClass,
-        code,
-        standby,
-        queries,
-        inputType,
-        resultType,
-        runsOn,
-        searchable,
-        exceptions);
+    return copyWith(draft -> draft.suspendOn = exceptions);
   }
 
   /**
@@ -316,19 +269,7 @@ public record WorkflowType<I, O extends @Nullable Object>(
   }
 
   private WorkflowType<I, O> with(UpgradedCode<I, O> upgraded) {
-    return new WorkflowType<>(
-        name,
-        version,
-        inputClass,
-        resultClass,
-        upgraded,
-        standby,
-        queries,
-        inputType,
-        resultType,
-        runsOn,
-        searchable,
-        suspendOn);
+    return copyWith(draft -> draft.code = upgraded);
   }
 
   /** Returns the workflow's code. */
@@ -386,18 +327,40 @@ public record WorkflowType<I, O extends @Nullable Object>(
       throw new ConfigurationException(
           "workflow type " + name + " already has a query " + query.name());
     }
+    return copyWith(draft -> draft.queries = updatedQueries);
+  }
+
+  private WorkflowType<I, O> copyWith(Consumer<Draft> change) {
+    Draft draft = new Draft();
+    change.accept(draft);
     return new WorkflowType<>(
-        name,
-        version,
-        inputClass,
-        resultClass,
-        code,
-        standby,
-        updatedQueries,
-        inputType,
-        resultType,
-        runsOn,
-        searchable,
-        suspendOn);
+        draft.name,
+        draft.version,
+        draft.inputClass,
+        draft.resultClass,
+        draft.code,
+        draft.standby,
+        draft.queries,
+        draft.inputType,
+        draft.resultType,
+        draft.runsOn,
+        draft.searchable,
+        draft.suspendOn);
+  }
+
+  /** A mutable copy of the components, so that a change names only those that differ. */
+  private final class Draft {
+    String name = WorkflowType.this.name;
+    int version = WorkflowType.this.version;
+    Class<I> inputClass = WorkflowType.this.inputClass;
+    Class<O> resultClass = WorkflowType.this.resultClass;
+    WorkflowCode<I, O> code = WorkflowType.this.code;
+    Standby standby = WorkflowType.this.standby;
+    SortedMap<String, WorkflowQuery<?, ?>> queries = WorkflowType.this.queries;
+    Type inputType = WorkflowType.this.inputType;
+    Type resultType = WorkflowType.this.resultType;
+    String runsOn = WorkflowType.this.runsOn;
+    List<String> searchable = WorkflowType.this.searchable;
+    List<Class<? extends Throwable>> suspendOn = WorkflowType.this.suspendOn;
   }
 }
