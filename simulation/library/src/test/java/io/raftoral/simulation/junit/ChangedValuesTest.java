@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
@@ -163,12 +164,66 @@ class ChangedValuesTest {
   }
 
   @Test
-  void aRunThatCanNoLongerCompensateContinues() {
+  void aChangedArgumentStillCountsAfterItsSaga() {
     start(Cheap.class);
     signal("shipped");
-    cluster.deploy(Dear.class, calls);
-    signal("rated");
-    assertThat(status()).isEqualTo(RunStatus.COMPLETED);
+    assertDeploymentBlocks(Dear.class, "charge");
+  }
+
+  public abstract static class Till {
+    private final List<String> calls;
+
+    Till(List<String> calls) {
+      this.calls = calls;
+    }
+
+    String sellWithoutSaga(int price) {
+      charge(price);
+      try {
+        return Workflow.receive("shipped", String.class);
+      } catch (WorkflowCancelledException cancelled) {
+        Workflow.shielded(() -> refund(price));
+        throw cancelled;
+      }
+    }
+
+    @SideEffect(timeout = "10s")
+    void charge(int price) {
+      calls.add("charge " + price);
+    }
+
+    @SideEffect(timeout = "10s")
+    void refund(int price) {
+      calls.add("refund " + price);
+    }
+  }
+
+  @DistributedWorkflow(name = "shop")
+  public static class CheapByHand extends Till {
+    public CheapByHand(List<String> calls) {
+      super(calls);
+    }
+
+    public String run() {
+      return sellWithoutSaga(1_000);
+    }
+  }
+
+  @DistributedWorkflow(name = "shop")
+  public static class DearByHand extends Till {
+    public DearByHand(List<String> calls) {
+      super(calls);
+    }
+
+    public String run() {
+      return sellWithoutSaga(1_500);
+    }
+  }
+
+  @Test
+  void aHandWrittenRefundDoesNotUseAnotherPriceThanTheCharge() {
+    start(CheapByHand.class);
+    assertDeploymentBlocks(DearByHand.class, "charge");
   }
 
   @Test

@@ -47,8 +47,8 @@ public enum RecordedRule {
   UNRECORDED_STATE_BLOCKS(Scope.EDITION, 2),
 
   /**
-   * The run blocks if other code would compensate with other values, or loop over reordered enum
-   * constants. Protects a run that has continued since such a deployment.
+   * The run blocks if other code has changed a recorded step's arguments or an initial value, or
+   * has reordered an enum. Protects a run that has continued since such a deployment.
    */
   CHANGED_VALUES_BLOCK(Scope.JOURNAL, 11),
 

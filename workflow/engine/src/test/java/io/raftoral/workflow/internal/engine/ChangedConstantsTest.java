@@ -43,6 +43,7 @@ class ChangedConstantsTest {
   private static List<String> warningsAfterDeploying(Class<?> next) {
     DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, build(Original.class));
     cluster.startAll("''");
+    cluster.acceptChange("charge");
     PrintStream err = System.err;
     ByteArrayOutputStream log = new ByteArrayOutputStream();
     System.setErr(new PrintStream(log, true, UTF_8));
@@ -58,7 +59,7 @@ class ChangedConstantsTest {
   }
 
   @Test
-  void eachNodeWarnsAboutAChangedArgumentAndAChangedTimer() {
+  void eachNodeWarnsAboutAnAcceptedArgumentAndAChangedTimer() {
     List<String> warnings = warningsAfterDeploying(Changed.class);
 
     for (String change : List.of("an argument of effect charge", "the duration of a timer")) {

@@ -100,6 +100,10 @@ final class DeployedCluster {
     assertThat(send(request)).isCompleted();
   }
 
+  void acceptChange(String name) {
+    execute(new Request.AcceptChange(typeName, name, nextRequestId()));
+  }
+
   String nextRequestId() {
     return "r" + ++requests;
   }

@@ -345,9 +345,16 @@ class ToleratedChangesTest {
 
   @ParameterizedTest
   @EnumSource
-  void anArgumentThatChangesWithTheCodeRaisesNoAlert(OwnersMode owners) {
-    DeployedCluster cluster =
-        rollOutAndBack(owners, build(Configured.class, "old@shop"), build(Reworded.class));
+  void anAcceptedArgumentRaisesNoAlert(OwnersMode owners) {
+    DeployedCluster cluster = new DeployedCluster(owners, build(Configured.class, "old@shop"));
+    IDS.subList(0, 3).forEach(id -> cluster.start(id, "''"));
+    cluster.deployTo(1, build(Reworded.class));
+    cluster.acceptChange("mail");
+    cluster.start(IDS.get(3), "''");
+    cluster.deployTo(2, build(Reworded.class));
+    cluster.deployTo(3, build(Reworded.class));
+    IDS.subList(4, 6).forEach(id -> cluster.start(id, "''"));
+    cluster.signalAll("ship", "'shipped'");
     cluster.assertAllCompleted("'shipped'");
     cluster.assertNoAlert();
   }

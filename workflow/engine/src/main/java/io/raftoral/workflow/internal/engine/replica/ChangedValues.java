@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the values that a deployment has changed under one replay: the arguments of steps, the
- * initial values of variables, and the order of enums. The first two matter while the run can still
- * compensate, because it would undo something else than it has done. Thread-safe.
+ * initial values of variables, and the order of enums. Any later step could refund or confirm
+ * something else than the run has done. Initial values cost space in every run, so only code with a
+ * saga records them. Thread-safe.
  */
 final class ChangedValues {
   /** Bounds the variables that one entry notes, and the changes that one replay keeps. */
@@ -45,8 +46,6 @@ final class ChangedValues {
   private final Map<String, ArgumentFingerprints> declared = new ConcurrentSkipListMap<>();
 
   private volatile boolean hasEntry;
-  private volatile boolean hasOpenSaga;
-  private volatile boolean hasHadSaga;
 
   ChangedValues(RunInfo info, ClusterCapabilities capabilities, boolean isEncrypted) {
     this.info = info;
@@ -62,25 +61,12 @@ final class ChangedValues {
     return deployments.localFingerprint(new TypeVersion(info.type(), info.version()));
   }
 
-  /** A step before the first saga counts, because that saga may register its compensation. */
-  private boolean mayCompensate() {
-    return type != null && (hasOpenSaga || (!hasHadSaga && CallScanner.calls(type.code()).saga()));
-  }
-
-  void onOpenSagasChanged(int count) {
-    hasOpenSaga = count > 0;
-    hasHadSaga = true;
-    if (count == 0) {
-      changes.values().removeIf(change -> !change.isEnum);
-    }
-  }
-
   void onDeclared(String variable, @Nullable Object initial) {
     // Notes are not encrypted, and only the plain API can derive an initial value from the input.
     if (type != null
         && (!isEncrypted || type.code() instanceof DeclaredNames)
         && declared.size() < MAX_NAMES
-        && mayCompensate()) {
+        && CallScanner.calls(type.code()).saga()) {
       declared.put(variable, ArgumentFingerprints.ofValue(code(), initial));
     }
   }
@@ -150,7 +136,7 @@ final class ChangedValues {
       @Nullable ArgumentFingerprints value,
       byte[] recorded,
       long entryMs) {
-    if (value == null || !mayCompensate() || deployments.isAccepted(info, name, entryMs)) {
+    if (value == null || type == null || deployments.isAccepted(info, name, entryMs)) {
       return;
     }
     if ((changes.size() < MAX_NAMES || changes.containsKey(name))
@@ -178,7 +164,7 @@ final class ChangedValues {
             + change.description
             + (change.isEnum
                 ? ", so a loop over its constants would repeat and skip steps. Restore the order, and add constants at the end"
-                : ", and the run can still compensate with the new value. Keep the old value for existing runs with changed(...)")
+                : ", so the run could refund or confirm another value than it has used. Keep the old value for existing runs with changed(...)")
             + ". If the change is harmless, run raftoral cluster accept-change "
             + info.type()
             + " "

@@ -349,7 +349,7 @@ public final class Incarnation {
     branch.parkUntil(() -> {
       boolean allowed = host.allowsSaga();
       if (allowed) {
-        guard.changedValues.onOpenSagasChanged(++openSagas);
+        openSagas++;
       }
       return allowed;
     });
@@ -358,7 +358,7 @@ public final class Incarnation {
   /** Unregisters a saga that has ended. */
   void closeSaga() {
     try (ShortLock _ = host.hold()) {
-      guard.changedValues.onOpenSagasChanged(--openSagas);
+      openSagas--;
       if (Invariants.ENABLED) {
         host.checkInvariant(openSagas >= 0, "only an open saga is closed");
       }
