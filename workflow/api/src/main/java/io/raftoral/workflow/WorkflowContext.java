@@ -137,7 +137,8 @@ public interface WorkflowContext {
 
   /**
    * Receives the next pending signal with the given name without waiting. Returns its value, or
-   * empty if none is pending.
+   * empty if none is pending. Directly after a sleep or a child's result, a signal that has arrived
+   * after that event was due is not pending yet.
    */
   <T> Optional<T> poll(String signal, Class<T> type);
 

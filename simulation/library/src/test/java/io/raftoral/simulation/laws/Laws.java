@@ -9,7 +9,6 @@ import io.raftoral.simulation.laws.Ledger.Call;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
-import io.raftoral.workflow.internal.engine.operation.HandlerBranches;
 import io.raftoral.workflow.internal.wire.Answer;
 import java.time.Duration;
 import java.time.Instant;
@@ -281,28 +280,11 @@ final class Laws {
     }
   }
 
-  /**
-   * A documented limit: the decision to return is final after a commit or a sent message, and no
-   * later message overtakes a received signal, or an overdue sleep or child.
-   */
+  /** A documented limit: the decision to return is final after a commit or a sent message. */
   private boolean isLateAfterCommit(Run run) {
     return program.ending() == Program.Ending.DRAIN
-        && (program.has(Construct.COMMIT, Construct.SIGNAL_MAIN, Construct.CANCELLED_CHILD)
-            || returnsAfterEvent(run))
+        && program.has(Construct.COMMIT, Construct.SIGNAL_MAIN, Construct.CANCELLED_CHILD)
         && run.reports().count(RunWarning.LATE_MESSAGE) > 0;
-  }
-
-  /** Whether the main code's last turn may have begun with a timer, a child or a signal. */
-  private static boolean returnsAfterEvent(Run run) {
-    return run.journal().stream()
-        .takeWhile(entry -> !entry.name().equals(HandlerBranches.REMAINING_MESSAGES))
-        .toList()
-        .reversed()
-        .stream()
-        .takeWhile(entry -> !(entry.kind().equals("effect") && entry.value().startsWith("\"run")))
-        .anyMatch(entry ->
-            entry.kind().matches("timer-fired|child-end")
-                || entry.name().matches("letter|.*reply.*"));
   }
 
   // Law 2

@@ -26,7 +26,7 @@ import java.lang.annotation.Target;
  *       Handlers still run before the run completes, with a {@code late-message} warning.
  *   <li>The same applies to a message that has arrived after the signal which that wait received,
  *       or over 100 ms after the end of its sleep or child. In the latter case, an update is
- *       refused.
+ *       refused. This does not apply to code that ends with a loop over what its handlers queue.
  *   <li>If clients keep sending messages to a run that is trying to end, the owner delays each
  *       message by up to a second, so that the run can end.
  *   <li>If messages cause the end to be discarded 16 times in a row, or the journal is full, the

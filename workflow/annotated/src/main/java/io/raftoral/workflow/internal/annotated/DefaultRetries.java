@@ -38,7 +38,7 @@ public record DefaultRetries(List<String> steps, boolean isComplete) {
     ClassIndex index = new ClassIndex(ClassSource.of(code.type().getClassLoader()));
     ClassModel model = Objects.requireNonNull(index.find(name));
     StateTrace trace =
-        StateTrace.forQueries(index, model, Application.loadedWith(code.type(), name));
+        StateTrace.forQueries(index, model, Application.loadedWith(code.type(), name), false);
     List<Declared> methods = new ArrayList<>(trace.calledEffects);
     boolean isComplete = trace.isComplete() && !trace.hasUnknownSteps;
     // A library may call the methods that the trace did not reach.

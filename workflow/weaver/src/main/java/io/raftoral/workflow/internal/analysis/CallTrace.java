@@ -99,7 +99,9 @@ record CallTrace(
         results.isEmpty() && caller.context().isWorkflowCode() && mayCreateSteps(declared);
     Aliases result =
         results.isEmpty()
-            ? withoutGuesses(callLibrary()).or(Aliases.union(operands).loads())
+            ? withoutGuesses(callLibrary())
+                .or(Aliases.union(operands).loads())
+                .or(caller.readHandlerObjects(Aliases.union(operands)))
             : Aliases.union(results);
     if (name.equals("<init>")) {
       trace.instantiated.add(owner);
@@ -268,6 +270,11 @@ record CallTrace(
       }
       case "onSignal", "onUpdate" -> {
         trace.hasHandlers = true;
+        if (trace.isExact) {
+          Aliases.union(arguments()).only(Aliases.Closure.class).stream()
+              .flatMap(each -> Aliases.union(each.captured()).only(Aliases.Part.class).stream())
+              .forEach(each -> trace.handlerObjects.add(each.target()));
+        }
         List<Aliases.Literal> names = arguments().getFirst().only(Aliases.Literal.class);
         caller.emit(Kind.REGISTER, Target.NONE, names.size() == 1 ? names.getFirst().text() : "");
         callFunctions(
@@ -284,7 +291,9 @@ record CallTrace(
       }
       case "await" -> {
         emitStep(Kind.WAIT, Failure.NONE);
-        callFunctions(new Context(context.role(), context.entry(), true), Aliases.NONE);
+        Aliases tested =
+            callFunctions(new Context(context.role(), context.entry(), true), Aliases.NONE);
+        return caller.newObject().or(trace.isExact ? tested.loads() : Aliases.NONE);
       }
       case "sleep", "sleepUntil", "receive", "ChildWorkflow.result", "Completion.await" ->
           emitStep(Kind.WAIT, Failure.NONE);
@@ -325,7 +334,16 @@ record CallTrace(
         }
         return null;
       }
-      case "continueAsNew" -> caller.emit(Kind.CONTINUE_AS_NEW, Target.NONE, shown());
+      case "poll" -> {
+        if (trace.isExact) {
+          caller.emit(Kind.POLL, Target.NONE, shown());
+        }
+        return null;
+      }
+      case "continueAsNew" -> {
+        caller.readHandlerObjects(Aliases.union(arguments()).elements());
+        caller.emit(Kind.CONTINUE_AS_NEW, Target.NONE, shown());
+      }
       case "handlersFinished" -> caller.emit(Kind.HANDLERS_FINISHED, Target.NONE, shown());
       default -> {
         if (name.equals("signal") || name.equals("cancel")) {

@@ -31,7 +31,15 @@ public final class CodeAnalysis {
       new ClassValue<>() {
         @Override
         protected CodeAnalysis computeValue(Class<?> code) {
-          return new CodeAnalysis(trace(code, true), () -> trace(code, false));
+          return new CodeAnalysis(trace(code, true, false), () -> trace(code, false, false));
+        }
+      };
+
+  private static final ClassValue<Boolean> DRAINS =
+      new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> code) {
+          return !trace(code, true, true).drainLoops.drainedLast().isEmpty();
         }
       };
 
@@ -120,16 +128,24 @@ public final class CodeAnalysis {
 
   /** Analyzes a registered type. Reads its class files on the first call. */
   public static CodeAnalysis of(WorkflowType<?, ?> type) {
+    return CACHE.get(classOf(type));
+  }
+
+  /** Whether the code ends with one of the {@link DrainLoops}. Reads it on the first call. */
+  public static boolean endsByDraining(WorkflowType<?, ?> type) {
+    return DRAINS.get(classOf(type));
+  }
+
+  private static Class<?> classOf(WorkflowType<?, ?> type) {
     Object code = type.code();
-    return CACHE.get(
-        code instanceof CodeFingerprint.Written written ? written.type() : code.getClass());
+    return code instanceof CodeFingerprint.Written written ? written.type() : code.getClass();
   }
 
   /** Analyzes a workflow class from its class file. */
   public static CodeAnalysis of(
       ClassIndex index, ClassModel workflow, Predicate<String> isApplication) {
     return new CodeAnalysis(
-        StateTrace.forQueries(index, workflow, isApplication),
+        StateTrace.forQueries(index, workflow, isApplication, false),
         () -> StateTrace.ofClass(index, workflow, isApplication, false));
   }
 
@@ -140,7 +156,7 @@ public final class CodeAnalysis {
     return new CodeAnalysis(trace, () -> trace);
   }
 
-  private static StateTrace trace(Class<?> code, boolean isForQueries) {
+  private static StateTrace trace(Class<?> code, boolean isForQueries, boolean isExact) {
     String name = LambdaSites.hostName(code).replace('.', '/');
     ClassIndex index = new ClassIndex(ClassSource.of(code.getClassLoader()));
     try {
@@ -150,11 +166,11 @@ public final class CodeAnalysis {
       }
       Predicate<String> application = Application.loadedWith(code, name);
       if (code.isHidden() || !ShapeReader.isWorkflow(model)) {
-        return StateTrace.ofPlain(index, PlainCode.of(index, model, code), application, false);
+        return StateTrace.ofPlain(index, PlainCode.of(index, model, code), application, isExact);
       }
       return isForQueries
-          ? StateTrace.forQueries(index, model, application)
-          : StateTrace.ofClass(index, model, application, false);
+          ? StateTrace.forQueries(index, model, application, isExact)
+          : StateTrace.ofClass(index, model, application, isExact);
     } catch (RuntimeException failed) {
       return StateTrace.unknown(index, name, failed);
     }

@@ -45,10 +45,13 @@ import java.lang.reflect.AccessFlag;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,6 +75,18 @@ final class MethodTrace {
   private final List<ExceptionCatch> catches = new ArrayList<>();
   private final Set<Label> labelsBeforeFirstStep = new HashSet<>();
   private final Map<Label, Map<Integer, Aliases>> localsAtLabels = new HashMap<>();
+
+  /** The index of the first event after each label that has been passed. */
+  private final Map<Label, Integer> eventsAtLabels = new HashMap<>();
+
+  private final Set<Test> tests = new LinkedHashSet<>();
+
+  /**
+   * A jump that depends on the run's state.
+   *
+   * @param target null for a return
+   */
+  private record Test(int event, Target state, @Nullable Label target) {}
 
   private final AliasFrame exit = new AliasFrame();
   private final List<Target> heldAtExit = new ArrayList<>();
@@ -128,6 +143,10 @@ final class MethodTrace {
     caller.unrecorded.clear();
     caller.unrecorded.addAll(exit.unrecorded);
     caller.heldLocks.retainAll(heldAtExit);
+    if (trace.isExact && method.method().methodType().stringValue().endsWith(")Z")) {
+      // A predicate returns constants, which its tests choose.
+      tests.forEach(each -> result = result.or(Aliases.of(new Aliases.Loaded(each.state, each.event))));
+    }
     return result;
   }
 
@@ -166,7 +185,7 @@ final class MethodTrace {
       case ArrayLoadInstruction load -> {
         frame.pop();
         Aliases array = frame.pop();
-        frame.push(load.typeKind(), array.elements().or(readForCompoundAssignment(array)));
+        frame.push(load.typeKind(), array.elements().or(readElement(array)));
       }
       case ArrayStoreInstruction store -> storeElement(store);
       case StackInstruction stack -> frame.shuffle(stack.opcode());
@@ -206,6 +225,7 @@ final class MethodTrace {
       case ReturnInstruction returned -> {
         result = result.or(frame.pop(returned.typeKind()));
         exit.merge(frame);
+        addGuardedJump(null);
         heldAtExit.retainAll(frame.heldLocks);
         reachable = false;
       }
@@ -224,6 +244,7 @@ final class MethodTrace {
       reachable = true;
     }
     localsAtLabels.put(label, Map.copyOf(frame.locals));
+    eventsAtLabels.put(label, trace.events.size());
     for (ExceptionCatch caught : catches) {
       if (caught.tryStart().equals(label)) {
         AliasFrame handler = frame.withEmptyStack();
@@ -237,10 +258,36 @@ final class MethodTrace {
     String name = branch.opcode().name();
     reachable = !name.startsWith("GOTO");
     if (reachable) {
-      trace.firstStep.onCondition(
-          name.startsWith("IF_") ? frame.pop().or(frame.pop()) : frame.pop());
+      Aliases operands = name.startsWith("IF_") ? frame.pop().or(frame.pop()) : frame.pop();
+      trace.firstStep.onCondition(operands);
+      operands
+          .only(Aliases.Loaded.class)
+          .forEach(each -> tests.add(new Test(trace.events.size(), each.target(), branch.target())));
+    } else if (!eventsAtLabels.containsKey(branch.target())) {
+      addGuardedJump(branch.target());
+    }
+    Integer start = eventsAtLabels.get(branch.target());
+    if (start != null && trace.isExact && !context.isHandler() && context.isWorkflowCode()) {
+      trace.drainLoops.onLoop(start, testedByExits(start, reachable ? branch.target() : null));
     }
     jump(branch.target());
+  }
+
+  /** A {@code break} or {@code return} depends on the tests that jump over it. */
+  private void addGuardedJump(@Nullable Label target) {
+    List.copyOf(tests).stream()
+        .filter(each -> each.target != null && !eventsAtLabels.containsKey(each.target))
+        .forEach(each -> tests.add(new Test(each.event, each.state, target)));
+  }
+
+  /** Returns the state that decides whether the loop that ends here is left, or repeated. */
+  private Set<Target> testedByExits(int start, @Nullable Label repeat) {
+    return tests.stream()
+        .filter(each -> each.event >= start)
+        .filter(each ->
+            !eventsAtLabels.containsKey(each.target) || Objects.equals(each.target, repeat))
+        .map(Test::state)
+        .collect(Collectors.toSet());
   }
 
   private void traceSwitch(List<SwitchCase> cases, Label defaultTarget) {
@@ -383,7 +430,7 @@ final class MethodTrace {
             shareIfCollection(field.typeSymbol(), value);
           }
         } else {
-          value = value.or(readForCompoundAssignment(value));
+          value = value.or(readElement(value));
         }
         if (context.role() == Role.QUERY) {
           value = value.or(trace.fieldClasses.getOrDefault(key, Aliases.NONE));
@@ -551,6 +598,24 @@ final class MethodTrace {
     return context.isHandler() ? event.kind() == Kind.WAIT : event.yields();
   }
 
+  private Aliases readElement(Aliases object) {
+    return readForCompoundAssignment(object).or(readHandlerObjects(object));
+  }
+
+  /** Treats the local objects that handlers share like the fields of a workflow class. */
+  Aliases readHandlerObjects(Aliases objects) {
+    return Aliases.union(
+        objects.only(Aliases.Part.class).stream()
+            .map(Aliases.Part::target)
+            .filter(this::isHandlerObject)
+            .map(this::read)
+            .toList());
+  }
+
+  private boolean isHandlerObject(Target target) {
+    return context.isWorkflowCode() && trace.handlerObjects.contains(target);
+  }
+
   /** For {@code object.field += x} and {@code array[i] += x}, javac duplicates the reference. */
   private Aliases readForCompoundAssignment(Aliases object) {
     return followsDup
@@ -618,7 +683,8 @@ final class MethodTrace {
     for (Aliases.Part part : object.only(Aliases.Part.class)) {
       if (part.target().storage() != Storage.LOCAL
           || context.role() == Role.BRANCH
-          || isInExactBody()) {
+          || isInExactBody()
+          || isHandlerObject(part.target())) {
         emit(Kind.MUTATE, part.target(), what);
       }
     }

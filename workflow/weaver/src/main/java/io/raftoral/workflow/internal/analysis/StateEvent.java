@@ -33,6 +33,8 @@ public record StateEvent(
     EFFECT,
     /** Waits for a timer, a condition, a message or a child. */
     WAIT,
+    /** Looks for a signal without waiting. Only in exact traces. */
+    POLL,
     FORK,
     COMPUTE,
     /** Acquires the target as a lock. Only in exact traces. */

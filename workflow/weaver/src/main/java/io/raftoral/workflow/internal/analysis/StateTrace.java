@@ -48,6 +48,11 @@ public final class StateTrace {
 
   public final List<StateEvent> events = new ArrayList<>();
 
+  public final DrainLoops drainLoops = new DrainLoops(events);
+
+  /** The local objects that handlers of the plain API have captured. Only in exact traces. */
+  final Set<Target> handlerObjects = new HashSet<>();
+
   /** What any object of a class may hold in a field, by class and field name. */
   final Map<String, Aliases> fields = new HashMap<>();
 
@@ -162,8 +167,8 @@ public final class StateTrace {
   }
 
   public static StateTrace forQueries(
-      ClassIndex index, ClassModel model, Predicate<String> application) {
-    StateTrace trace = new StateTrace(index, ClassIndex.name(model), application, false);
+      ClassIndex index, ClassModel model, Predicate<String> application, boolean isExact) {
+    StateTrace trace = new StateTrace(index, ClassIndex.name(model), application, isExact);
     trace.isForQueries = true;
     return trace.traceClass(model);
   }
@@ -226,7 +231,7 @@ public final class StateTrace {
     try {
       for (int i = 0; i < PASSES; i++) {
         events.clear();
-
+        drainLoops.clear();
         calledEffects.clear();
         hasUnknownSteps = false;
         forks.clear();

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.weave;
 
+import io.raftoral.workflow.internal.bytecode.CatchFlow;
 import io.raftoral.workflow.internal.support.ClassSource;
 import java.io.UncheckedIOException;
 import java.lang.classfile.ClassFile;
@@ -7,25 +8,31 @@ import java.lang.classfile.CodeElement;
 import java.lang.classfile.CodeModel;
 import java.lang.classfile.MethodModel;
 import java.lang.classfile.instruction.ExceptionCatch;
-import java.lang.classfile.instruction.LabelTarget;
+import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.classfile.instruction.LineNumber;
+import java.util.BitSet;
 import java.util.HashSet;
 import java.util.Set;
 
-/**
- * Predicts whether workflow code on the current stack will catch an exception that is propagating.
- */
+/** Relates the workflow code on the current stack to its {@code catch} and {@code finally} blocks. */
 public final class CatchBlocks {
   /**
    * A source line in a {@code try} block. Lines are used because weaving changes bytecode offsets.
    */
   private record GuardedLine(String method, int line, String exception) {}
 
-  private static final ClassValue<Set<GuardedLine>> GUARDED_LINES =
+  private record Line(String method, int number) {}
+
+  private record Blocks(Set<GuardedLine> guarded, Set<Line> cleanup) {}
+
+  private static final StackWalker WALKER =
+      StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
+
+  private static final ClassValue<Blocks> BLOCKS =
       new ClassValue<>() {
         @Override
-        protected Set<GuardedLine> computeValue(Class<?> type) {
-          return read(type);
+        protected Blocks computeValue(Class<?> type) {
+          return read(Twin.original(type));
         }
       };
 
@@ -36,13 +43,27 @@ public final class CatchBlocks {
    * handler of {@code Throwable} does not count, because try-with-resources compiles to one.
    */
   public static boolean willCatch(Throwable thrown) {
-    return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
-        .walk(frames ->
-            frames
-                .dropWhile(frame -> frame.getDeclaringClass() != FinallyHook.class)
-                .skip(1)
-                .takeWhile(frame -> !callsWorkflowCode(frame.getDeclaringClass().getPackageName()))
-                .anyMatch(frame -> catches(frame, thrown)));
+    return WALKER.walk(frames ->
+        frames
+            .dropWhile(frame -> frame.getDeclaringClass() != FinallyHook.class)
+            .skip(1)
+            .takeWhile(frame -> !callsWorkflowCode(frame.getDeclaringClass().getPackageName()))
+            .anyMatch(frame -> catches(frame, thrown)));
+  }
+
+  /** Whether the caller is in a {@code finally} block, or a {@code catch} that leaves its method. */
+  public static boolean isCleaningUp() {
+    return WALKER.walk(frames -> frames.anyMatch(CatchBlocks::cleansUp));
+  }
+
+  private static boolean cleansUp(StackWalker.StackFrame frame) {
+    Class<?> type = frame.getDeclaringClass();
+    Set<Line> lines =
+        type.getClassLoader() == null || callsWorkflowCode(type.getPackageName())
+            ? Set.of()
+            : BLOCKS.get(type).cleanup;
+    return !lines.isEmpty()
+        && lines.contains(new Line(frame.getMethodName(), frame.getLineNumber()));
   }
 
   private static boolean callsWorkflowCode(String packageName) {
@@ -51,7 +72,7 @@ public final class CatchBlocks {
   }
 
   private static boolean catches(StackWalker.StackFrame frame, Throwable thrown) {
-    Set<GuardedLine> guardedLines = GUARDED_LINES.get(Twin.original(frame.getDeclaringClass()));
+    Set<GuardedLine> guardedLines = BLOCKS.get(frame.getDeclaringClass()).guarded;
     for (Class<?> type = thrown.getClass();
         type != null && type != Throwable.class;
         type = type.getSuperclass()) {
@@ -64,36 +85,36 @@ public final class CatchBlocks {
     return false;
   }
 
-  private static Set<GuardedLine> read(Class<?> type) {
-    Set<GuardedLine> guardedLines = new HashSet<>();
+  private static Blocks read(Class<?> type) {
+    Blocks blocks = new Blocks(new HashSet<>(), new HashSet<>());
     try {
       byte[] bytes = ClassSource.of(type.getClassLoader()).bytes(type.getName().replace('.', '/'));
       if (bytes != null) {
         for (MethodModel method : ClassFile.of().parse(bytes).methods()) {
-          method
-              .code()
-              .ifPresent(code -> collect(method.methodName().stringValue(), code, guardedLines));
+          method.code().ifPresent(code -> collect(method.methodName().stringValue(), code, blocks));
         }
       }
     } catch (IllegalArgumentException | UncheckedIOException unreadable) {
       // Assume that the class catches nothing. At worst, the run is then suspended needlessly.
     }
-    return guardedLines;
+    return blocks;
   }
 
-  private static void collect(String method, CodeModel code, Set<GuardedLine> guardedLines) {
-    for (ExceptionCatch handler : code.exceptionHandlers()) {
-      boolean inside = false;
-      for (CodeElement element : code) {
-        if (element instanceof LabelTarget target) {
-          inside =
-              target.label().equals(handler.tryStart())
-                  || inside && !target.label().equals(handler.tryEnd());
-        } else if (inside && element instanceof LineNumber line) {
+  private static void collect(String method, CodeModel code, Blocks blocks) {
+    CatchFlow flow = new CatchFlow(code);
+    for (ExceptionCatch handler : flow.catches) {
+      BitSet block = flow.block(handler);
+      boolean leaves = block.equals(flow.reachable(flow.indexOf(handler.handler()), false, _ -> false));
+      for (int at = 0; at < flow.code.size(); at++) {
+        CodeElement element = flow.code.get(at);
+        if (element instanceof LineNumber line && flow.covers(handler, at)) {
           handler
               .catchType()
               .ifPresent(type ->
-                  guardedLines.add(new GuardedLine(method, line.line(), type.asInternalName())));
+                  blocks.guarded.add(new GuardedLine(method, line.line(), type.asInternalName())));
+        } else if (element instanceof InvokeInstruction && leaves && block.get(at)) {
+          // The copy of a finally block that runs without an exception has the same lines.
+          blocks.cleanup.add(new Line(method, flow.line(at)));
         }
       }
     }

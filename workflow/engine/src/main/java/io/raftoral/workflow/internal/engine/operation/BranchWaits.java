@@ -281,6 +281,9 @@ public final class BranchWaits {
                     || purpose == Operation.Purpose.TIMER
                     || purpose == Operation.Purpose.SIGNAL);
       } finally {
+        if (purpose != null) {
+          context.lastTurn().onWaitEnded(branch);
+        }
         if (isCleanupWait) {
           gate.endCleanupWait();
         }
@@ -289,9 +292,10 @@ public final class BranchWaits {
         }
       }
       BranchTurn turn = branch.turn();
-      if (turn != null
+      if (context.info().cooperative()
           && (purpose == Operation.Purpose.TIMER || purpose == Operation.Purpose.CHILD)) {
-        context.lastTurn().onEvent(branch, Math.min(turn.dueMs(), event.deadlineMs()));
+        long dueMs = Math.min(turn == null ? NO_TIMER : turn.dueMs(), event.deadlineMs());
+        context.lastTurn().onEvent(branch, dueMs);
       } else if (outcome instanceof Outcome.TimerFired
           && purpose != Operation.Purpose.RETRY
           && dispatcher.hasOnlyBacklog(event.deadlineMs(), signal)) {
@@ -300,8 +304,9 @@ public final class BranchWaits {
 
       boolean byCondition = isCondition && outcome == null;
       boolean overtaken = handleOvertakingMessages(branch);
-      // No later message may overtake a received signal.
-      if (!resumesForSignal(branch, outcome)) {
+      if (resumesForSignal(branch, outcome)) {
+        context.lastTurn().onReceived(branch);
+      } else {
         context.lastTurn().onResumed(branch);
       }
 

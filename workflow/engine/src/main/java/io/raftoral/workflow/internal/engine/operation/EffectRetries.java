@@ -67,6 +67,7 @@ final class EffectRetries<T extends @Nullable Object> {
     context.recordDeferredCheckpoint();
     context.branch().scope().checkNotNested();
     context.branch().sagas().onStep();
+    context.holdUpdatesIfCleaningUp();
     return context.scheduler().<T>callEffect(options.delivery(), this::runAndReportFailure);
   }
 

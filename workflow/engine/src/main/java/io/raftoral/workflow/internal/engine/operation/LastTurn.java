@@ -2,12 +2,16 @@ package io.raftoral.workflow.internal.engine.operation;
 
 import io.raftoral.proto.v1.WorkflowProto.EndGuard;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.internal.analysis.CodeAnalysis;
 import io.raftoral.workflow.internal.base.RecordedRule;
 import io.raftoral.workflow.internal.engine.replica.Branch;
 import io.raftoral.workflow.internal.engine.replica.BranchJournal;
 import io.raftoral.workflow.internal.engine.replica.BranchTurn;
 import io.raftoral.workflow.internal.engine.replica.InboxIndex;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
+import io.raftoral.workflow.internal.engine.state.model.RunHead;
+import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import java.util.HashSet;
 import java.util.Set;
 
@@ -26,8 +30,9 @@ import java.util.Set;
  * outcomes, because effects, responses and queries all wait for the commit.
  *
  * <p>An overdue timer or child precedes later messages, so the turn that it has begun is final.
- * Their handlers run after the code has returned. Only a timeout gives way, because those messages
- * may be what the code has waited for.
+ * Their handlers run after the code has returned, and a poll does not find them. Only a timeout
+ * gives way, because those messages may be what the code has waited for. In code that ends with a
+ * drain loop, every wait does.
  *
  * <p>Confined to the holder of the turn. Calls from handlers, and from branches with their own
  * journal, are ignored.
@@ -63,6 +68,9 @@ final class LastTurn {
   /** Whether the code has resumed for an event that later messages must not overtake. */
   private boolean keepsOrder;
 
+  /** When the overdue sleep or child that has begun this turn was due. */
+  private long overdueMs = RunHead.NEVER;
+
   LastTurn(RunEnvironment run) {
     this.run = run;
   }
@@ -77,9 +85,25 @@ final class LastTurn {
   }
 
   private boolean tracks(Branch branch) {
+    return isMainCode(branch) && acceptsMessages;
+  }
+
+  private static boolean isMainCode(Branch branch) {
     BranchTurn turn = branch.turn();
-    return (turn == null ? branch.scope().belongsToMain() : !turn.belongsToHandler())
-        && acceptsMessages;
+    return turn == null ? branch.scope().belongsToMain() : !turn.belongsToHandler();
+  }
+
+  /** The losers of a race do not change the time at which its winner has ended. */
+  private static boolean isDeciding(Branch branch) {
+    return isMainCode(branch) && !branch.cancellation().hasOwnCancel();
+  }
+
+  /** Only the owner acts on this, and records what it decides, so builds may disagree. */
+  private boolean endsByDraining() {
+    RunInfo info = run.info();
+    WorkflowType<?, ?> type =
+        run.services().capabilities().types().find(info.type(), info.version());
+    return type != null && CodeAnalysis.endsByDraining(type);
   }
 
   /** Called when the code starts a wait or a side effect, and so has decided not to end. */
@@ -96,8 +120,22 @@ final class LastTurn {
   /** Called when a sleep or a child has ended a wait, and was due at {@code dueMs}. */
   void onEvent(Branch branch, long dueMs) {
     if (dueMs < run.services().clock().nowMs() - SIMULTANEOUS_MS) {
-      keepOrder(branch);
+      if (isDeciding(branch)) {
+        overdueMs = dueMs;
+      }
+      if (tracks(branch) && !endsByDraining()) {
+        keepOrder(branch);
+      }
     }
+  }
+
+  /** Whether a poll must not find a message, because it follows the event that began this turn. */
+  boolean isTooLate(Branch branch, Outcome.InboxEntry message) {
+    return isDeciding(branch)
+        && !branch
+            .incarnation()
+            .host()
+            .precedes(message.sequence(), message.arrivedMs(), overdueMs);
   }
 
   /** Called when a join is over that has held updates back. They follow its result. */
@@ -128,20 +166,31 @@ final class LastTurn {
 
   /** Called if neither the handlers nor a wait for {@code signal}, if any, have found a message. */
   void onNoMessage(Branch branch, String signal) {
-    onEmptyPoll(branch, signal);
     if (tracks(branch)) {
+      onMissed(branch, signal);
       missedByHandlers = true;
     }
   }
 
   void onEmptyPoll(Branch branch, String signal) {
-    if (tracks(branch)) {
-      if (!branch.journal().isHeld(missedAt)) {
-        missedAt = branch.journal().position();
-        missedSignals = new HashSet<>();
-        missedByHandlers = false;
-      }
-      missedSignals.add(signal);
+    if (tracks(branch) && (overdueMs == RunHead.NEVER || endsByDraining())) {
+      onMissed(branch, signal);
+    }
+  }
+
+  private void onMissed(Branch branch, String signal) {
+    if (!branch.journal().isHeld(missedAt)) {
+      missedAt = branch.journal().position();
+      missedSignals = new HashSet<>();
+      missedByHandlers = false;
+    }
+    missedSignals.add(signal);
+  }
+
+  /** Called after a received signal. Later messages overtake it only for a drain loop. */
+  void onReceived(Branch branch) {
+    if (!branch.scope().handledNames().isEmpty() && endsByDraining()) {
+      onResumed(branch);
     }
   }
 
@@ -150,7 +199,15 @@ final class LastTurn {
     if (tracks(branch) && !branch.cancellation().isOwnCancelPending()) {
       keepsOrder = false;
     }
+    onWaitEnded(branch);
     onResumed(branch);
+  }
+
+  /** Called at the end of any wait but a join, which continues the turn of its deciding branch. */
+  void onWaitEnded(Branch branch) {
+    if (isDeciding(branch)) {
+      overdueMs = RunHead.NEVER;
+    }
   }
 
   /** Called when the code resumes at a point before which further handlers could have run. */

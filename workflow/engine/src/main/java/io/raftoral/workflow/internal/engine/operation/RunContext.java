@@ -40,6 +40,7 @@ import io.raftoral.workflow.internal.payload.ArgumentFingerprints;
 import io.raftoral.workflow.internal.payload.Payloads;
 import io.raftoral.workflow.internal.payload.TypedValue;
 import io.raftoral.workflow.internal.spi.Current;
+import io.raftoral.workflow.internal.weave.CatchBlocks;
 import io.raftoral.workflow.internal.weave.RunOfFormat;
 import io.raftoral.workflow.internal.wire.CompletionToken;
 import io.raftoral.workflow.internal.wire.Result;
@@ -632,7 +633,16 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
     recordDeferredCheckpoint();
 
     startMessages.onYield();
+    holdUpdatesIfCleaningUp();
     return new ForkJoin(scheduler);
+  }
+
+  /** Called before a step or a fork. Only runs with update handlers inspect their stack. */
+  void holdUpdatesIfCleaningUp() {
+    BranchScope scope = branch().scope();
+    if (scope.acceptsUpdates() && !scope.belongsToHandler() && !scope.isNested()) {
+      incarnation.updateHold().onStep(scope, CatchBlocks.isCleaningUp());
+    }
   }
 
   Children children() {

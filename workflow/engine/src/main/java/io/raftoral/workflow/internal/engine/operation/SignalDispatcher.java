@@ -486,7 +486,7 @@ public final class SignalDispatcher {
   private Outcome pollInbox(String signal, Type type) {
     while (true) {
       InboxEntry entry = context.firstUnclaimed(Set.of(signal), waiting -> !waiting.update());
-      if (entry == null) {
+      if (entry == null || context.lastTurn().isTooLate(context.branch(), entry)) {
         return new Outcome.NothingReceived(signal);
       }
       if (context.branch().incarnation().inbox().tryClaim(entry)) {

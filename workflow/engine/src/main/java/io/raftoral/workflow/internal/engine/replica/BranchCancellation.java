@@ -304,7 +304,7 @@ public final class BranchCancellation {
   }
 
   /** Whether this branch itself was cancelled, even if its code has yet to see that. */
-  boolean hasOwnCancel() {
+  public boolean hasOwnCancel() {
     return ownCancelReason != null;
   }
 

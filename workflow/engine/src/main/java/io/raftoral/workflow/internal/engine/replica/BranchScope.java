@@ -365,6 +365,11 @@ public final class BranchScope implements UpdateHold.Code {
     return handlers.values().stream().anyMatch(handler -> handler.update() == forUpdates);
   }
 
+  /** Whether this branch or an ancestor has an update handler. */
+  public boolean acceptsUpdates() {
+    return !handlers.isEmpty() && hasHandler(true) || parent != null && parent.acceptsUpdates();
+  }
+
   /** Whether this branch or an ancestor has a handler for the signal or update. */
   public boolean isHandled(String name) {
     return home.handlers.containsKey(name) || handledByAncestors.contains(name);

@@ -12,6 +12,8 @@ import java.util.Set;
  *   <li>from the start of a saga's compensation until its code carries on, which is when it waits
  *       or opens a saga outside a shield. If the run ends first, they are refused;
  *   <li>likewise from the start of cancelled code's shielded cleanup;
+ *   <li>from a step of a {@code finally} block, or of a {@code catch} block that leaves its method,
+ *       until the code takes another step or carries on;
  *   <li>while a decided join waits for its cancelled branches.
  * </ul>
  *
@@ -39,6 +41,9 @@ public final class UpdateHold {
 
   /** The branches that have compensated, or are about to end the run, and have not carried on. */
   @GuardedByRun private Set<Code> unwinding = Set.of();
+
+  /** The branches whose latest step was in a {@code finally} or {@code catch} block. */
+  @GuardedByRun private final Set<Code> inBlocks = new HashSet<>(0);
 
   @GuardedByRun private int decidedJoins;
 
@@ -71,10 +76,22 @@ public final class UpdateHold {
     }
   }
 
+  /** Called before a step or a fork. */
+  public void onStep(Code branch, boolean isInBlock) {
+    if (isCooperative && (isInBlock || isNeeded)) {
+      try (ShortLock _ = host.hold()) {
+        if (isInBlock ? inBlocks.add(branch) : inBlocks.remove(branch)) {
+          onChanged(branch);
+        }
+      }
+    }
+  }
+
   /** Returns whether the ending branch has compensated, so that its parent continues the hold. */
   public boolean onBranchEnded(Code branch) {
     try (ShortLock _ = host.hold()) {
       boolean wasUnwinding = !unwinding.isEmpty() && unwinding.remove(branch);
+      inBlocks.remove(branch);
       onChanged(branch);
       return wasUnwinding;
     }
@@ -87,6 +104,7 @@ public final class UpdateHold {
         if (!unwinding.isEmpty()) {
           unwinding.removeIf(branch::continues);
         }
+        inBlocks.removeIf(branch::continues);
         onChanged(branch);
       }
     }
@@ -133,7 +151,7 @@ public final class UpdateHold {
   /** Requires the lock. */
   private void onChanged(Code caller) {
     boolean wasActive = isActive;
-    isNeeded = !unwinding.isEmpty() || decidedJoins > 0;
+    isNeeded = !unwinding.isEmpty() || !inBlocks.isEmpty() || decidedJoins > 0;
     isActive = isNeeded && messageWaits == 0;
     sleeps = isNeeded ? sleeps : 0;
 

@@ -5,6 +5,7 @@ import io.raftoral.workflow.internal.analysis.StepSites;
 import io.raftoral.workflow.internal.analysis.StepSites.Failure;
 import io.raftoral.workflow.internal.analysis.StepSites.Step;
 import io.raftoral.workflow.internal.bytecode.Annotated;
+import io.raftoral.workflow.internal.bytecode.CatchFlow;
 import io.raftoral.workflow.internal.bytecode.ClassIndex;
 import io.raftoral.workflow.internal.bytecode.ClassIndex.Declared;
 import io.raftoral.workflow.internal.bytecode.DeclaredOptions;

@@ -7,6 +7,7 @@ import static java.lang.constant.ConstantDescs.CD_Void;
 import static java.lang.constant.ConstantDescs.CD_boolean;
 import static java.lang.constant.ConstantDescs.CD_void;
 
+import io.raftoral.workflow.internal.bytecode.CatchFlow;
 import io.raftoral.workflow.internal.bytecode.ClassIndex;
 import io.raftoral.workflow.internal.bytecode.ClassIndex.Declared;
 import io.raftoral.workflow.internal.bytecode.SourceNames;

@@ -2,6 +2,7 @@ package io.raftoral.workflow.internal.lint.scan;
 
 import io.raftoral.workflow.internal.analysis.StateEvent;
 import io.raftoral.workflow.internal.analysis.StateTrace;
+import io.raftoral.workflow.internal.bytecode.CatchFlow;
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.Opcode;
 import java.lang.classfile.instruction.BranchInstruction;

@@ -4,6 +4,7 @@ import io.raftoral.workflow.internal.analysis.StateEvent;
 import io.raftoral.workflow.internal.analysis.StateEvent.Kind;
 import io.raftoral.workflow.internal.analysis.StateEvent.Role;
 import io.raftoral.workflow.internal.analysis.StateTrace;
+import io.raftoral.workflow.internal.bytecode.CatchFlow;
 import java.lang.classfile.Instruction;
 import java.lang.classfile.Opcode;
 import java.lang.classfile.instruction.InvokeInstruction;

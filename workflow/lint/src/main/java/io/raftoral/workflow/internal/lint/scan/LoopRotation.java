@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.lint.scan;
 
+import io.raftoral.workflow.internal.bytecode.CatchFlow;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.Label;
@@ -29,7 +30,7 @@ final class LoopRotation {
     List<CodeElement> code = new ArrayList<>(original);
     for (int end = 0; end < code.size(); end++) {
       if (code.get(end) instanceof BranchInstruction back && NEGATED.containsKey(back.opcode())) {
-        Map<Label, Integer> labels = UnorderedLoops.labelsOf(code);
+        Map<Label, Integer> labels = CatchFlow.labelsOf(code);
         int body = labels.getOrDefault(back.target(), 0);
         if (body > 0
             && code.get(body - 1) instanceof BranchInstruction entry

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.lint.scan;
 
+import io.raftoral.workflow.internal.bytecode.CatchFlow;
 import io.raftoral.workflow.internal.bytecode.ClassIndex;
 import io.raftoral.workflow.internal.bytecode.ClassIndex.Declared;
 import io.raftoral.workflow.internal.bytecode.SourceNames;
@@ -77,7 +78,7 @@ final class MisusedEffects {
    * match, because a side effect wraps its exception in a {@code SideEffectFailedException}.
    */
   private void checkCatchBlocks(MethodModel method, List<CodeElement> code) {
-    Map<Label, Integer> labels = UnorderedLoops.labelsOf(code);
+    Map<Label, Integer> labels = CatchFlow.labelsOf(code);
     for (CodeElement each : code) {
       String type =
           each instanceof ExceptionCatch caught && caught.catchType().isPresent()

@@ -14,6 +14,8 @@ import io.raftoral.workflow.internal.bytecode.ClassIndex.Declared;
 import io.raftoral.workflow.internal.bytecode.SourceNames;
 import io.raftoral.workflow.lint.Rule;
 import java.lang.classfile.ClassModel;
+import java.lang.classfile.instruction.ReturnInstruction;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -104,6 +106,7 @@ public final class StateLint {
     checkQueries();
     checkEarlyDrain();
     checkContinueAsNew();
+    checkLateWork();
     checkIgnoredChildren();
     return List.copyOf(found);
   }
@@ -432,7 +435,10 @@ public final class StateLint {
     boolean handlersWait =
         rules.select(each -> each.context().isHandler()).anyMatch(each -> each.kind() == Kind.WAIT);
     for (StateEvent call : rules.select(each -> each.kind() == Kind.CONTINUE_AS_NEW).toList()) {
-      boolean losesState = call.context().role() != Role.UPDATE && losesChanges(call);
+      // Only the exact trace follows the local objects of the plain API.
+      boolean losesState =
+          call.context().role() != Role.UPDATE
+              && (losesChanges(rules, call) || losesChanges(new StateRules(exactTrace), call));
       if (losesState || handlersWait) {
         report(
             losesState ? Rule.REPLICATED : Rule.SHARED_STATE,
@@ -444,13 +450,12 @@ public final class StateLint {
   }
 
   /** Whether a handler can change state that the workflow needs after this continuation. */
-  private boolean losesChanges(StateEvent call) {
+  private static boolean losesChanges(StateRules rules, StateEvent call) {
     String entry = call.context().entry();
-    List<StateEvent> reads =
+    List<StateEvent> before =
         rules
             .select(each -> each.context().entry().equals(entry))
             .takeWhile(each -> !each.equals(call))
-            .filter(each -> each.kind() == Kind.READ || each.yields())
             .toList();
     List<StateEvent> others =
         rules
@@ -461,22 +466,48 @@ public final class StateLint {
         others.stream()
             .anyMatch(each -> each.kind() == Kind.WAIT && each.what().contains("await("));
     Set<Target> needed =
-        reads.reversed().stream()
+        before.reversed().stream()
             .takeWhile(each -> takesMessages || !each.yields())
-            .filter(each -> !each.yields())
+            .filter(each -> each.kind() == Kind.READ)
             .map(StateEvent::target)
             .collect(Collectors.toSet());
+    return (takesMessages ? others.stream().filter(StateEvent::changes) : changesAfterWaits(others))
+        .anyMatch(each -> needed.contains(each.target()));
+  }
+
+  /** The main code runs while a handler waits, but not during its side effects. */
+  private static Stream<StateEvent> changesAfterWaits(List<StateEvent> handlers) {
     Set<String> paused = new HashSet<>();
-    for (StateEvent each : others) {
-      if (each.yields()) {
+    List<StateEvent> changes = new ArrayList<>();
+    for (StateEvent each : handlers) {
+      if (each.kind() == Kind.WAIT) {
         paused.add(each.context().entry());
-      } else if (each.changes()
-          && needed.contains(each.target())
-          && (takesMessages || paused.contains(each.context().entry()))) {
-        return true;
+      } else if (each.changes() && paused.contains(each.context().entry())) {
+        changes.add(each);
       }
     }
-    return false;
+    return changes.stream();
+  }
+
+  private void checkLateWork() {
+    StateRules exact = new StateRules(exactTrace);
+    Set<Target> drained = new HashSet<>(exactTrace.drainLoops.drainedLast());
+    // A handler that awaits free space resumes before the queue is empty.
+    drained.removeAll(
+        exact.targets(each -> each.context().isHandler() && each.context().inCondition()));
+    boolean returns =
+        exact
+            .select(each -> each.context().role() == Role.MAIN)
+            .filter(each -> exactTrace.entryMethods.contains(each.in().key()))
+            .flatMap(each -> each.in().method().code().orElseThrow().elementStream())
+            .anyMatch(ReturnInstruction.class::isInstance);
+    report(
+        Rule.REPLICATED,
+        changesAfterWaits(exact.select(each -> each.context().isHandler()).toList())
+            .filter(each -> drained.contains(each.target()))
+            .filter(_ -> returns && !exact.any(Kind.HANDLERS_FINISHED)),
+        _ -> "a handler waits, and then adds work for a loop",
+        "the loop may have ended by then; leave it only if Workflow.handlersFinished() is true too");
   }
 
   private void report(

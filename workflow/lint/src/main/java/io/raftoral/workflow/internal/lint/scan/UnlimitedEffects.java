@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.lint.scan;
 
+import io.raftoral.workflow.internal.bytecode.CatchFlow;
 import io.raftoral.workflow.internal.bytecode.ClassIndex.Declared;
 import io.raftoral.workflow.lint.Rule;
 import java.lang.classfile.CodeElement;

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.lint.scan;
 
+import io.raftoral.workflow.internal.bytecode.CatchFlow;
 import io.raftoral.workflow.internal.lint.scan.Value.Degree;
 import io.raftoral.workflow.internal.lint.scan.Value.Known;
 import io.raftoral.workflow.internal.lint.scan.Value.Nondeterminism;
@@ -18,7 +19,6 @@ import java.lang.classfile.instruction.StoreInstruction;
 import java.lang.classfile.instruction.TypeCheckInstruction;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -227,20 +227,9 @@ final class UnorderedLoops {
   /** The index of a label, -1 if there is none. */
   int label(Label label) {
     if (labels.isEmpty()) {
-      labels = labelsOf(code);
+      labels = CatchFlow.labelsOf(code);
     }
     return labels.getOrDefault(label, -1);
-  }
-
-  /** The index of each label in a method's code. */
-  static Map<Label, Integer> labelsOf(List<CodeElement> code) {
-    Map<Label, Integer> found = new HashMap<>();
-    for (int i = 0; i < code.size(); i++) {
-      if (code.get(i) instanceof LabelTarget target) {
-        found.put(target.label(), i);
-      }
-    }
-    return found;
   }
 
   /** A variable's value, with its place if a loop carries it between iterations. */

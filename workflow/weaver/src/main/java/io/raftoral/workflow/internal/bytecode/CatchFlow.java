@@ -1,10 +1,11 @@
-package io.raftoral.workflow.internal.lint.scan;
+package io.raftoral.workflow.internal.bytecode;
 
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.CodeModel;
 import java.lang.classfile.Label;
 import java.lang.classfile.instruction.BranchInstruction;
 import java.lang.classfile.instruction.ExceptionCatch;
+import java.lang.classfile.instruction.LabelTarget;
 import java.lang.classfile.instruction.LineNumber;
 import java.lang.classfile.instruction.LookupSwitchInstruction;
 import java.lang.classfile.instruction.ReturnInstruction;
@@ -14,33 +15,45 @@ import java.lang.classfile.instruction.ThrowInstruction;
 import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 
 /** The control flow around a method's exception handlers. Code elements are identified by index. */
-final class CatchFlow {
-  final List<CodeElement> code;
-  final List<ExceptionCatch> catches;
+public final class CatchFlow {
+  public final List<CodeElement> code;
+  public final List<ExceptionCatch> catches;
   private final Map<Label, Integer> labels;
 
-  CatchFlow(CodeModel method) {
+  public CatchFlow(CodeModel method) {
     code = method.elementList();
     catches = method.exceptionHandlers();
-    labels = UnorderedLoops.labelsOf(code);
+    labels = labelsOf(code);
   }
 
-  int indexOf(Label label) {
+  /** The index of each label in a method's code. */
+  public static Map<Label, Integer> labelsOf(List<CodeElement> code) {
+    Map<Label, Integer> found = new HashMap<>();
+    for (int i = 0; i < code.size(); i++) {
+      if (code.get(i) instanceof LabelTarget target) {
+        found.put(target.label(), i);
+      }
+    }
+    return found;
+  }
+
+  public int indexOf(Label label) {
     return labels.getOrDefault(label, code.size());
   }
 
-  boolean covers(ExceptionCatch caught, int element) {
+  public boolean covers(ExceptionCatch caught, int element) {
     return indexOf(caught.tryStart()) <= element && element < indexOf(caught.tryEnd());
   }
 
   /** Returns the catch clauses of the same {@code try} block, including this one, in order. */
-  Stream<ExceptionCatch> clauses(ExceptionCatch caught) {
+  public Stream<ExceptionCatch> clauses(ExceptionCatch caught) {
     return catches.stream()
         .filter(each ->
             each.catchType().isPresent()
@@ -49,7 +62,7 @@ final class CatchFlow {
   }
 
   /** Returns the code that runs only after the handler was entered. */
-  BitSet block(ExceptionCatch caught) {
+  public BitSet block(ExceptionCatch caught) {
     int handler = indexOf(caught.handler());
     BitSet block = reachable(handler, false, _ -> false);
     block.andNot(reachable(0, true, each -> each == handler));
@@ -57,13 +70,13 @@ final class CatchFlow {
   }
 
   /** Whether every path from an element of a block ends in a {@code throw} inside it. */
-  boolean alwaysThrows(int from, BitSet block) {
+  public boolean alwaysThrows(int from, BitSet block) {
     return reachable(from, false, _ -> false).stream()
         .allMatch(each -> block.get(each) && !(code.get(each) instanceof ReturnInstruction));
   }
 
   /** Returns the elements that can follow an element without passing a barrier. */
-  BitSet reachable(int from, boolean throughExceptions, IntPredicate isBarrier) {
+  public BitSet reachable(int from, boolean throughExceptions, IntPredicate isBarrier) {
     BitSet reached = new BitSet();
     Deque<Integer> pending = new ArrayDeque<>(List.of(from));
     while (!pending.isEmpty()) {
@@ -100,7 +113,7 @@ final class CatchFlow {
   }
 
   /** Returns an element's source line, or 0. */
-  int line(int element) {
+  public int line(int element) {
     for (CodeElement each : code.subList(0, element + 1).reversed()) {
       if (each instanceof LineNumber number) {
         return number.line();

@@ -1,0 +1,64 @@
+package io.raftoral.workflow.internal.analysis;
+
+import io.raftoral.workflow.internal.analysis.StateEvent.Kind;
+import io.raftoral.workflow.internal.analysis.StateEvent.Storage;
+import io.raftoral.workflow.internal.analysis.StateEvent.Target;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Finds the <i>drain loops</i> of an exact {@link StateTrace}. Such a loop takes steps or waits,
+ * and either polls for signals, or consumes state that a handler changes and tests it to decide
+ * whether to go on. An example is {@code while (!work.isEmpty()) process(work.remove())}.
+ */
+public final class DrainLoops {
+  private static final Target INBOX = new Target(Storage.LOCAL, "the inbox");
+
+  private final List<StateEvent> events;
+
+  /** The last event of the last outermost loop that consumes each target, by index. */
+  private final Map<Target, Integer> ends = new HashMap<>();
+
+  DrainLoops(List<StateEvent> events) {
+    this.events = events;
+  }
+
+  void clear() {
+    ends.clear();
+  }
+
+  /** Called at the end of a loop that began at event {@code start}, and whose exits test these. */
+  void onLoop(int start, Set<Target> tested) {
+    List<StateEvent> body = events.subList(start, events.size());
+    if (body.stream().anyMatch(StateEvent::yields)) {
+      int last = events.size() - 1;
+      ends.replaceAll((_, end) -> end >= start ? last : end);
+      for (StateEvent each : body) {
+        if (each.kind() == Kind.POLL) {
+          ends.put(INBOX, last);
+        } else if (each.changes() && tested.contains(each.target())) {
+          ends.put(each.target(), last);
+        }
+      }
+    }
+  }
+
+  /** Returns what the loops drain after which the main code never waits again. */
+  public Set<Target> drainedLast() {
+    return ends.keySet().stream()
+        .filter(target -> target.equals(INBOX) || isFilled(target))
+        .filter(target ->
+            events.subList(ends.get(target) + 1, events.size()).stream()
+                .noneMatch(each -> each.kind() == Kind.WAIT && !each.context().isHandler()))
+        .collect(Collectors.toSet());
+  }
+
+  private boolean isFilled(Target target) {
+    return events.stream()
+        .anyMatch(
+            each -> each.context().isHandler() && each.changes() && each.target().equals(target));
+  }
+}
