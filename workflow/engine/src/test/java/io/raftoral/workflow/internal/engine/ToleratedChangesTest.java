@@ -348,6 +348,8 @@ class ToleratedChangesTest {
   void anAcceptedArgumentRaisesNoAlert(OwnersMode owners) {
     DeployedCluster cluster = new DeployedCluster(owners, build(Configured.class, "old@shop"));
     IDS.subList(0, 3).forEach(id -> cluster.start(id, "''"));
+    // The first acceptance covers the existing runs, and the second those of the rollout.
+    cluster.acceptChange("mail");
     cluster.deployTo(1, build(Reworded.class));
     cluster.acceptChange("mail");
     cluster.start(IDS.get(3), "''");
