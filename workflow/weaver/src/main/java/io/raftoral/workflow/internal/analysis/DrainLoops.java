@@ -48,11 +48,12 @@ public final class DrainLoops {
 
   /** Returns what the loops drain after which the main code never waits again. */
   public Set<Target> drainedLast() {
-    return ends.keySet().stream()
-        .filter(target -> target.equals(INBOX) || isFilled(target))
-        .filter(target ->
-            events.subList(ends.get(target) + 1, events.size()).stream()
+    return ends.entrySet().stream()
+        .filter(loop ->
+            events.subList(loop.getValue() + 1, events.size()).stream()
                 .noneMatch(each -> each.kind() == Kind.WAIT && !each.context().isHandler()))
+        .map(Map.Entry::getKey)
+        .filter(target -> target.equals(INBOX) || isFilled(target))
         .collect(Collectors.toSet());
   }
 
