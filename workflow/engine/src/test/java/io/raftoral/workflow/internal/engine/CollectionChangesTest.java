@@ -399,12 +399,12 @@ class CollectionChangesTest {
     DeployedCluster cluster =
         started((_, _) -> {
           Map<Integer, Integer> map = new ReplicatedMap<>("map");
-          IntStream.range(0, 1_000).forEach(i -> map.put(i % 20, i));
+          IntStream.range(0, 1_000).forEach(i -> map.put(i % 40, i));
           return "";
         });
     StateReader reader = reader(cluster);
     var map = reader.variables(Objects.requireNonNull(reader.info("w"))).get("map");
-    assertThat(map.parts().get()).hasSizeLessThan(20);
+    assertThat(map.parts().get()).hasSizeLessThan(40);
     assertThat(journal(cluster))
         .filteredOn(CollectionChangesTest::isChange)
         .hasSizeGreaterThan(800);

@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Variable<T extends @Nullable Object>
     implements ReplicatedVar<T>, RunProgram.DeclaredVariable {
+  /** A collection up to this size is recorded whole, which is cheap and easier to read. */
+  private static final int MAX_ALWAYS_WHOLE_BYTES = 256;
+
   /** A larger collection is not watched for mutations, which would encode it at every change. */
   private static final int MAX_WATCHED_BYTES = 16 << 10;
 
@@ -146,6 +149,7 @@ public final class Variable<T extends @Nullable Object>
                 - elementBytes(removed.length));
     boolean recordsChange =
         context.recordedCollections.get(name) == change.before()
+            && bytes > MAX_ALWAYS_WHOLE_BYTES
             && changeBytes + delta.json().length < bytes
             && bytes <= context.services().maxValueBytes(context.info())
             // An application's Jackson module may encode collections in its own way.
