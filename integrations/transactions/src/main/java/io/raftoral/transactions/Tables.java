@@ -46,6 +46,11 @@ final class Tables {
 
   /** Throws {@link ConfigurationException} if the tables lack a required migration. */
   static void check(Connection connection) throws SQLException {
+    if (!exist(connection)) {
+      throw new ConfigurationException(
+          "the tables of raftoral-transactions do not exist: run its migrations, or call createTables()"
+              + " (with Spring Boot, raftoral.transactions.create-tables=true); see \"Tables and migrations\" in docs/transactions.md");
+    }
     List<String> missing = new ArrayList<>();
     if (!hasClusterColumns(connection)) {
       missing.add("migration 2");

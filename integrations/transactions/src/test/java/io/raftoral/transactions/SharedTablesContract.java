@@ -224,6 +224,13 @@ abstract class SharedTablesContract {
   }
 
   @Test
+  void aDispatcherDoesNotStartWithoutTables() {
+    dropTables();
+    assertThatThrownBy(() -> Transactions.of(source()).dispatch(shop).close())
+        .hasMessageContainingAll("do not exist", "raftoral.transactions.create-tables=true");
+  }
+
+  @Test
   void aDispatcherNamesTheMissingMigrationsAndThenSendsOldRows() throws Exception {
     createOldTables();
     Transactions transactions = Transactions.of(source());

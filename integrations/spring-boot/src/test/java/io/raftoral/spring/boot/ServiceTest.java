@@ -19,7 +19,7 @@ import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 
 /** Tests a service that is configured by {@code application.properties}. */
-@SpringBootTest(classes = Service.class)
+@SpringBootTest(classes = Service.class, properties = "raftoral.transactions.create-tables=true")
 @DirtiesContext // closes the node before its directory is deleted
 class ServiceTest {
   @TempDir private static Path directory;
