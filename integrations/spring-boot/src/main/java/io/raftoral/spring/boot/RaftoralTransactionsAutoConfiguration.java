@@ -1,5 +1,6 @@
 package io.raftoral.spring.boot;
 
+import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.raftoral.transactions.OutboxInspection;
 import io.raftoral.transactions.StartDispatcher;
@@ -148,7 +149,18 @@ public final class RaftoralTransactionsAutoConfiguration {
   static class MetricsConfiguration {
     @Bean
     StartsListener raftoralStartMetrics(MeterRegistry registry) {
-      return starts -> new StartMetrics(starts).bindTo(registry);
+      List<Meter> bound = new ArrayList<>();
+      return starts -> {
+        // After a restart, the registry would keep the meters of the closed dispatchers.
+        bound.forEach(registry::remove);
+        bound.clear();
+        List<Meter> others = registry.getMeters();
+        new StartMetrics(starts).bindTo(registry);
+        registry.getMeters().stream()
+            .filter(each -> each.getId().getName().startsWith("raftoral.transactions.starts."))
+            .filter(each -> !others.contains(each))
+            .forEach(bound::add);
+      };
     }
   }
 

@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.Lifecycle;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -105,6 +106,17 @@ class TwoDatabasesTest {
         for (String name : NAMES) {
           assertThat(node.client().handle(name, String.class).result()).isEqualTo(name);
         }
+
+        // A test's simulated cluster restarts the dispatchers, and the meters follow the new ones.
+        Lifecycle dispatchers = context.getBean("raftoralStarts", Lifecycle.class);
+        dispatchers.stop();
+        context
+            .getBean(NAMES.getFirst(), Transactions.class)
+            .discardFailedStarts("undecodable " + NAMES.getFirst());
+        dispatchers.start();
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .until(() -> meters.get("raftoral.transactions.starts.failed").gauge().value() == 1);
       });
     }
   }
