@@ -5,14 +5,12 @@ import io.raftoral.benchmarks.compare.Comparison;
 import io.raftoral.benchmarks.compare.ComparisonReport;
 import io.raftoral.benchmarks.compare.ReplicatedReport;
 import io.raftoral.benchmarks.compare.ReplicatedTrial;
-import io.raftoral.benchmarks.compare.ResultFile;
 import io.raftoral.benchmarks.compare.RoundResult;
 import io.raftoral.benchmarks.compare.SystemSetup;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.Trial.UnavailableException;
 import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.compare.TrialProcess;
-import io.raftoral.benchmarks.load.Machine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +18,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -47,12 +44,6 @@ import tools.jackson.databind.node.ObjectNode;
       "Order workflows: raftoral-orders, raftoral-orders-every-node, raftoral-orders-single,"
           + " raftoral-orders-remote, restate-orders, dbos-orders, dbos-orders-pool.",
       "With --replicated: raftoral, raftoral-every-node, restate, dbos.",
-    },
-    footer = {
-      "",
-      "Example: compare assignments in three rounds, then regenerate the table and chart from the saved results:",
-      "  ./raftoral bench compare --rounds 3 --json figures.jsonl",
-      "  ./raftoral bench compare --from figures.jsonl --chart chart.svg",
     })
 final class CompareCommand extends MeasuringCommand {
   @Option(
@@ -156,15 +147,6 @@ final class CompareCommand extends MeasuringCommand {
       description = "Heap size of each JVM (default: ${DEFAULT-VALUE}).")
   private String heap = "4g";
 
-  @Option(names = "--chart", paramLabel = "FILE", description = "Write a chart to FILE, as SVG.")
-  private @Nullable Path chart;
-
-  @Option(
-      names = "--from",
-      paramLabel = "FILE",
-      description = "Report the results that --json saved to FILE, without running a benchmark.")
-  private @Nullable Path from;
-
   @Override
   int run() throws IOException, InterruptedException {
     checkRange("--rounds", rounds, 1, 1_000);
@@ -174,38 +156,18 @@ final class CompareCommand extends MeasuringCommand {
     if (temporal != null && !(Files.isRegularFile(temporal) && Files.isExecutable(temporal))) {
       throw usage("--temporal " + temporal + " is not an executable file");
     }
-    if (from != null && !Files.isReadable(from)) {
-      throw usage("--from " + from + " cannot be read");
-    }
     if (replicated) {
       return compareReplicated();
     }
-    ResultFile.Content content =
-        from == null
-            ? new ResultFile.Content(measure(), Set.of(Machine.here().summary()))
-            : ResultFile.read(from);
-    List<RoundResult> results = content.results();
-    ComparisonReport report = new ComparisonReport(results);
-    report.tables().forEach(this::print);
-    if (chart != null) {
-      Files.writeString(chart, report.chart(String.join("; ", content.machines())));
-      print("chart: " + chart);
-    }
+    List<RoundResult> results = measure();
+    new ComparisonReport(results).tables().forEach(this::print);
     return results.isEmpty() ? 1 : 0;
   }
 
   private int compareReplicated() throws IOException, InterruptedException {
     ReplicatedReport report = new ReplicatedReport();
-    if (from == null) {
-      measureReplicated(report);
-    } else {
-      Files.readAllLines(from).forEach(line -> report.add(JsonMapper.shared().readTree(line)));
-    }
+    measureReplicated(report);
     report.table().forEach(this::print);
-    if (chart != null) {
-      Files.writeString(chart, report.chart());
-      print("chart: " + chart);
-    }
     return report.isEmpty() ? 1 : 0;
   }
 
@@ -351,7 +313,8 @@ final class CompareCommand extends MeasuringCommand {
     @Override
     public void measured(RoundResult result) throws IOException {
       results.add(result);
-      save(ResultFile.json(result));
+      ObjectNode json = JsonMapper.shared().valueToTree(result.figures());
+      save(json.put("system", result.system().name()).put("benchmark", "compare"));
     }
 
     @Override

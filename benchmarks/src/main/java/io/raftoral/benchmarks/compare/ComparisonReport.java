@@ -1,16 +1,11 @@
 package io.raftoral.benchmarks.compare;
 
-import io.raftoral.benchmarks.load.BarChart;
 import io.raftoral.benchmarks.load.TextTable;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
-/** Formats the results of a {@link Comparison} of systems as text tables and as an SVG chart. */
+/** Formats the results of a {@link Comparison} of systems as text tables. */
 public final class ComparisonReport {
-  /** The only concurrency at which the chart shows step and queue results. */
-  private static final int DRAWN_STEPS_LOAD = 256;
-
   private final List<RoundResult> results;
 
   public ComparisonReport(List<RoundResult> results) {
@@ -90,66 +85,5 @@ public final class ComparisonReport {
         .findFirst()
         .map(Summary::perSecond)
         .orElse(0.0);
-  }
-
-  /**
-   * Returns a chart with a panel per concurrency. Omits in-memory Raft libraries, whose bars would
-   * dwarf the others.
-   */
-  public String chart(String machine) {
-    List<Summary> drawn =
-        Arrays.stream(ComparedOperation.values())
-            .flatMap(operation -> Summary.of(operation, results).stream())
-            .filter(ComparisonReport::isDrawn)
-            .toList();
-    BarChart chart = new BarChart("Raftoral compared with other systems", captions(machine, drawn));
-    for (ComparedOperation operation : ComparedOperation.values()) {
-      List<Summary> summaries =
-          drawn.stream().filter(each -> each.system().operation() == operation).toList();
-      summaries.stream()
-          .map(Summary::outstanding)
-          .distinct()
-          .forEach(load ->
-              chart.panel(
-                  String.format("%s, %,d %s", operation.title(), load, operation.load()),
-                  summaries.stream()
-                      .filter(each -> each.outstanding() == load)
-                      .map(ComparisonReport::bar)
-                      .toList()));
-    }
-    return chart.svg();
-  }
-
-  private static boolean isDrawn(Summary each) {
-    return switch (each.system().operation()) {
-      case ASSIGNMENTS -> each.system().durable();
-      case STEPS, PUTS, QUEUED -> each.outstanding() == DRAWN_STEPS_LOAD;
-      case ROWS, FIVE_STEPS, ORDERS -> true;
-    };
-  }
-
-  /** Describes the machine, the bars, and the differences between the setups. */
-  private static List<String> captions(String machine, List<Summary> drawn) {
-    List<String> captions = new ArrayList<>(List.of(machine));
-    boolean pale = drawn.stream().anyMatch(each -> !each.system().durable());
-    captions.add(
-        "Bars: median of the rounds. Lines: lowest to highest."
-            + (pale ? " Pale: in memory only." : ""));
-    drawn.stream()
-        .map(Summary::system)
-        .distinct()
-        .forEach(system -> captions.add(system.title() + ": " + system.description() + "."));
-    return captions;
-  }
-
-  private static BarChart.Bar bar(Summary each) {
-    return new BarChart.Bar(
-        each.system().title(),
-        each.system().description(),
-        each.perSecond(),
-        each.slowest(),
-        each.fastest(),
-        each.system().isRaftoral(),
-        !each.system().durable());
   }
 }

@@ -1,6 +1,5 @@
 package io.raftoral.benchmarks.compare;
 
-import io.raftoral.benchmarks.load.BarChart;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -38,14 +37,12 @@ public final class ReplicatedReport {
             warmUp.warmUpSeconds());
   }
 
-  /** Adds a window. Results of other benchmarks are skipped. */
+  /** Adds the result of {@link #parse}. */
   public void add(JsonNode window) {
-    if (window.path("benchmark").asString("").equals(BENCHMARK)) {
-      phases
-          .computeIfAbsent(window.path("phase").asString(), _ -> new LinkedHashMap<>())
-          .computeIfAbsent(window.path("system").asString(), _ -> new ArrayList<>())
-          .add(window);
-    }
+    phases
+        .computeIfAbsent(window.path("phase").asString(), _ -> new LinkedHashMap<>())
+        .computeIfAbsent(window.path("system").asString(), _ -> new ArrayList<>())
+        .add(window);
   }
 
   public boolean isEmpty() {
@@ -63,49 +60,25 @@ public final class ReplicatedReport {
         systems.forEach((system, windows) -> {
           List<Object> cells = new ArrayList<>(List.of(phase, system));
           for (String field : List.of("perSecond", "p50Ms", "p99Ms")) {
-            BarChart.Bar bar = bar(system, windows, field);
-            cells.add(
-                "%,.0f".formatted(bar.value())
-                    + (windows.size() > 1 ? " (" + bar.note() + ")" : ""));
+            cells.add(medianAndRange(sorted(windows, field)));
           }
           for (String field : List.of("maxMs", "retried", "failed", "unanswered")) {
-            cells.add(Math.round(bar(system, windows, field).high()));
+            cells.add(Math.round(sorted(windows, field).getLast()));
           }
           lines.add(format.formatted(cells.toArray()));
         }));
     return lines;
   }
 
-  /** Returns the chart as an SVG document. */
-  public String chart() {
-    BarChart chart =
-        new BarChart(
-            "Order workflows on three nodes",
-            List.of("Bars are medians, and lines are ranges. Each panel has its own scale."));
-    phases.forEach((phase, systems) -> {
-      if (phase.endsWith(ReplicatedTrial.CLOSED_LOOP)) {
-        chart.panel("Orders/s, " + phase + " (higher is better)", bars(systems, "perSecond"));
-      } else {
-        chart.panel("p50 in ms, " + phase + " (lower is better)", bars(systems, "p50Ms"));
-        chart.panel("p99 in ms, " + phase + " (lower is better)", bars(systems, "p99Ms"));
-      }
-    });
-    return chart.svg();
+  private static List<Double> sorted(List<JsonNode> windows, String field) {
+    return windows.stream().map(each -> each.path(field).asDouble()).sorted().toList();
   }
 
-  private static List<BarChart.Bar> bars(Map<String, List<JsonNode>> systems, String field) {
-    return systems.entrySet().stream()
-        .map(each -> bar(each.getKey(), each.getValue(), field))
-        .toList();
-  }
-
-  private static BarChart.Bar bar(String system, List<JsonNode> windows, String field) {
-    double[] sorted =
-        windows.stream().mapToDouble(each -> each.path(field).asDouble()).sorted().toArray();
-    int last = sorted.length - 1;
-    double median = (sorted[last / 2] + sorted[(last + 1) / 2]) / 2;
-    String range = "%,.0f–%,.0f".formatted(sorted[0], sorted[last]);
-    return new BarChart.Bar(
-        system, range, median, sorted[0], sorted[last], system.startsWith("Raftoral"), false);
+  private static String medianAndRange(List<Double> sorted) {
+    int last = sorted.size() - 1;
+    String median = "%,.0f".formatted((sorted.get(last / 2) + sorted.get((last + 1) / 2)) / 2);
+    return last == 0
+        ? median
+        : median + " (%,.0f–%,.0f)".formatted(sorted.getFirst(), sorted.getLast());
   }
 }

@@ -56,7 +56,6 @@ public final class ReplicatedTrial implements Workload {
         title,
         ComparedOperation.ORDERS,
         variant,
-        true,
         "io.raftoral.benchmarks." + mainClass,
         "3 nodes, synced");
   }

@@ -22,7 +22,6 @@ public record SystemSetup(
     String title,
     ComparedOperation operation,
     String variant,
-    boolean durable,
     String mainClass,
     String description) {
 
@@ -44,9 +43,8 @@ public record SystemSetup(
   private static SystemSetup parse(String row) {
     String[] cells = row.split(" *\\| *", -1);
     ComparedOperation operation = ComparedOperation.valueOf(cells[2]);
-    boolean durable = Boolean.parseBoolean(cells[4]);
     return new SystemSetup(
-        cells[0], cells[1], operation, cells[3], durable, PACKAGE + cells[5], cells[6]);
+        cells[0], cells[1], operation, cells[3], PACKAGE + cells[4], cells[5]);
   }
 
   /** Looks up a setup by name, or throws {@link IllegalArgumentException}. */

@@ -41,19 +41,6 @@ public record Machine(
     return System.getProperty("os.arch");
   }
 
-  /** Describes the machine and date, without the heap size and time of day. */
-  public String summary() {
-    return processor
-        + ", "
-        + cores
-        + " cores, Java "
-        + java
-        + ", "
-        + os
-        + ", "
-        + at.substring(0, 10);
-  }
-
   /** Returns the full description for a report's header. */
   public String line() {
     return processor

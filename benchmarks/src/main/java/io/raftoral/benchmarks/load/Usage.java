@@ -1,9 +1,7 @@
 package io.raftoral.benchmarks.load;
 
 import com.sun.management.OperatingSystemMXBean;
-import com.sun.management.ThreadMXBean;
 import java.io.IOException;
-import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,16 +17,8 @@ import java.util.stream.Stream;
  * @param cpuNanos the user and system CPU time of this process and its descendants
  * @param ownCpuNanos the CPU time of this process alone
  * @param machineNanos the CPU time of the whole machine, or 0 if unknown
- * @param allocatedBytes the heap allocations of all threads
- * @param gcMillis the time spent in garbage collection
  */
-public record Usage(
-    long nanos,
-    long cpuNanos,
-    long ownCpuNanos,
-    long machineNanos,
-    long allocatedBytes,
-    long gcMillis) {
+public record Usage(long nanos, long cpuNanos, long ownCpuNanos, long machineNanos) {
   private static final Path STAT = Path.of("/proc/stat");
 
   /** The time unit of {@link #STAT}. */
@@ -52,13 +42,7 @@ public record Usage(
     try (Stream<ProcessHandle> children = ProcessHandle.current().descendants()) {
       cpu += children.mapToLong(Usage::cpuNanos).sum();
     }
-    long bytes =
-        ((ThreadMXBean) ManagementFactory.getThreadMXBean()).getTotalThreadAllocatedBytes();
-    long gc = 0;
-    for (GarbageCollectorMXBean collector : ManagementFactory.getGarbageCollectorMXBeans()) {
-      gc += Math.max(0, collector.getCollectionTime());
-    }
-    return new Usage(System.nanoTime(), cpu, own, readMachineNanos(), bytes, gc);
+    return new Usage(System.nanoTime(), cpu, own, readMachineNanos());
   }
 
   /** Includes exited children on Linux, because PostgreSQL forks for each connection. */
@@ -96,14 +80,12 @@ public record Usage(
         nanos - earlier.nanos,
         cpuNanos - earlier.cpuNanos,
         ownCpuNanos - earlier.ownCpuNanos,
-        machineNanos - earlier.machineNanos,
-        allocatedBytes - earlier.allocatedBytes,
-        gcMillis - earlier.gcMillis);
+        machineNanos - earlier.machineNanos);
   }
 
   /** Returns this usage with descendants counted as unrelated processes. */
   public Usage own() {
-    return new Usage(nanos, ownCpuNanos, ownCpuNanos, machineNanos, allocatedBytes, gcMillis);
+    return new Usage(nanos, ownCpuNanos, ownCpuNanos, machineNanos);
   }
 
   public double seconds() {

@@ -1,5 +1,5 @@
 /**
- * Load generation, resource accounting, child processes, tables and charts. The benchmarks of other
+ * Load generation, resource accounting, child processes and tables. The benchmarks of other
  * systems use this package too, so it depends only on HdrHistogram. The CLI uses its process
  * harness.
  */

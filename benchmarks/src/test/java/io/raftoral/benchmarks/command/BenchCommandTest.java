@@ -96,8 +96,7 @@ class BenchCommandTest {
   }
 
   @Test
-  void compareSavesResultsThatCanBeChartedLater() throws IOException {
-    Path chart = temporary.resolve("chart.svg");
+  void compareSavesItsResults() throws IOException {
     runSuccessfully(
         "compare --only raftoral --rounds 1 --outstanding 16 --seconds 1 --warm 1 --prewarm 0 --heap 512m");
 
@@ -108,9 +107,6 @@ class BenchCommandTest {
           assertThat(each.path("outstanding").asInt()).isEqualTo(16);
           assertThat(each.path("cores").asDouble()).isPositive();
         });
-
-    assertThat(bench("compare --from", json().toString(), "--chart", chart.toString())).isZero();
-    assertThat(chart).content().contains("<svg");
   }
 
   @ParameterizedTest

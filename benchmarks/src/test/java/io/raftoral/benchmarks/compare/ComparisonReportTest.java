@@ -2,17 +2,10 @@ package io.raftoral.benchmarks.compare;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.StringReader;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
-import javax.xml.parsers.DocumentBuilderFactory;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.w3c.dom.Document;
-import org.xml.sax.InputSource;
 
 @NullMarked
 class ComparisonReportTest {
@@ -44,28 +37,6 @@ class ComparisonReportTest {
   }
 
   @Test
-  void theChartIsWellFormedAndHasABarForEachMedian() throws Exception {
-    String svg = new ComparisonReport(RESULTS).chart("one machine & one day");
-    Document document =
-        DocumentBuilderFactory.newInstance()
-            .newDocumentBuilder()
-            .parse(new InputSource(new StringReader(svg)));
-    // The background and three bars.
-    assertThat(document.getElementsByTagName("rect").getLength()).isEqualTo(4);
-    assertThat(svg).contains("prefers-color-scheme: dark", ">300</text>", ">95</text>");
-  }
-
-  @Test
-  void theChartExplainsPaleBarsIfItHasAny() {
-    List<RoundResult> withMemory =
-        Stream.concat(RESULTS.stream(), Stream.of(result("temporal", 256, 70))).toList();
-    assertThat(new ComparisonReport(withMemory).chart(""))
-        .contains("class=\"bar light\"", "Pale: in memory only");
-    assertThat(new ComparisonReport(RESULTS).chart(""))
-        .doesNotContain("class=\"bar light\"", "Pale");
-  }
-
-  @Test
   void plansAndResultsRoundTripThroughTheirTextFormats() {
     TrialPlan plan =
         new TrialPlan("", Path.of("/tmp/a b"), 256, 100, true, 10, 240, 0.5, 5, 16);
@@ -74,17 +45,5 @@ class ComparisonReportTest {
     Figures figures = new Figures(16, 1234.5, 1, 2, 3, 4, 1.9, 0.1, 600, 95, true);
     assertThat(Figures.isLine(figures.line())).isTrue();
     assertThat(Figures.parse(figures.line())).isEqualTo(figures);
-  }
-
-  @Test
-  void resultsSavedWithoutWarmUpFiguresCanStillBeRead(@TempDir Path directory) throws Exception {
-    Path file =
-        Files.writeString(
-            directory.resolve("old.jsonl"),
-            ResultFile.json(RESULTS.getFirst())
-                .remove(List.of("coldPerSecond", "warmUpSeconds", "steady"))
-                .toString());
-    assertThat(ResultFile.read(file).results().getFirst().figures())
-        .isEqualTo(new Figures(256, 300, 1_000, 2_000, 3, 4, 1.5, 0, 0, 0, false));
   }
 }

@@ -57,7 +57,6 @@ class ReplicatedTrialTest {
 
     assertThat(report.table().getLast())
         .isEqualToNormalizingWhitespace("healthy DBOS 20 (20–20) 30 (30–30) 70 (50–900) 901 9 2 3");
-    assertThat(report.chart()).contains("p99 in ms, healthy", ">70<");
   }
 
   private static PhaseResult window(ReplicatedTrial trial) throws Exception {
