@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
+import tools.jackson.core.StreamReadFeature;
 import tools.jackson.databind.util.RawValue;
 
 /**
@@ -29,6 +30,17 @@ final class JsonTrees {
   static Object parse(byte[] json, boolean keepsOrder) {
     try (JsonParser parser = Mappers.FORMAT_6.createParser(JsonBytes.padded(json))) {
       return parser.nextToken() == null ? NULL : read(parser, keepsOrder);
+    }
+  }
+
+  /** Keeps the order of properties, and accepts duplicate names, as from the keys 1 and "1". */
+  static Object parseLeniently(byte[] json) {
+    try (JsonParser parser =
+        Mappers.FORMAT_6
+            .reader()
+            .without(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+            .createParser(json)) {
+      return parser.nextToken() == null ? NULL : read(parser, true);
     }
   }
 

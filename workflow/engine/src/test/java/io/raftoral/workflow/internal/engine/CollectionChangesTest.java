@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.fasterxml.jackson.annotation.JsonIdentityInfo;
+import com.fasterxml.jackson.annotation.ObjectIdGenerators;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.Change;
 import io.raftoral.workflow.EncryptionKeys;
@@ -44,6 +46,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -410,6 +413,67 @@ class CollectionChangesTest {
         .hasSizeGreaterThan(800);
   }
 
+  @Test
+  void aReaderScansFewEntriesForACollectionThatChangesRarely() {
+    DeployedCluster cluster =
+        started((context, _) -> {
+          List<String> list = grown("list");
+          for (int i = 0; i < 8; i++) {
+            IntStream.range(0, 50).forEach(context.replicated("other", Integer.class, 0)::set);
+            list.add("b");
+          }
+          return "";
+        });
+    assertThat(journal(cluster).subList(2, 410)).noneMatch(CollectionChangesTest::isChange);
+    assertThat(query(cluster, Envelopes.NONE, 2, "list")).endsWith(",\"b\"".repeat(8) + "]");
+  }
+
+  @JsonIdentityInfo(generator = ObjectIdGenerators.IntSequenceGenerator.class)
+  static final class Customer {
+    public String name = "x";
+  }
+
+  record Order(String note, Customer customer) {}
+
+  @Test
+  void objectIdsAreUniqueAndResolvableInTheWholeCollection() {
+    DeployedCluster cluster =
+        started((context, _) -> {
+          List<Order> list = new ReplicatedList<>("list");
+          list.add(new Order("x".repeat(2_000), new Customer()));
+          Customer regular = new Customer();
+          for (int i = 0; i < 12; i++) {
+            list.add(new Order("", i % 2 == 0 ? regular : new Customer()));
+          }
+          list.remove(1);
+          context.<List<Order>>replicated("copy", List.class, List.of()).set(List.copyOf(list));
+          return "";
+        });
+    assertThat(query(cluster, Envelopes.NONE, 2, "list"))
+        .isEqualTo(query(cluster, Envelopes.NONE, 2, "copy"));
+  }
+
+  @Test
+  void keysThatAStrictParserRejectsDoNotBreakADescription() {
+    DeployedCluster cluster =
+        started((_, _) -> {
+          Map<Object, String> duplicates = new ReplicatedMap<>("duplicates");
+          Map<Object, String> entries = new LinkedHashMap<>(Map.of(1, "x".repeat(300)));
+          entries.put("1", "x".repeat(300));
+          duplicates.putAll(entries);
+          duplicates.put("last", "y");
+          Map<String, String> cut = new ReplicatedMap<>("cut");
+          cut.put("first", "x".repeat(300));
+          cut.put("😀".substring(0, 1), "x");
+          cut.put("last", "y");
+          return "";
+        });
+    assertThat(journal(cluster).get(1)).matches(CollectionChangesTest::isChange);
+    assertThat(cluster.three.variables(2, "w").values())
+        .hasSize(2)
+        .allMatch(json -> json.endsWith("x\",\"last\":\"y\"}"));
+  }
+
   private static List<String> grown(String name) {
     List<String> list = new ReplicatedList<>(name);
     list.addAll(Collections.nCopies(20, "0123456789"));
@@ -559,6 +623,28 @@ class CollectionChangesTest {
     assertThat(query(cluster, Envelopes.NONE, 2, "list"))
         .contains("{\"id\":59")
         .endsWith("{\"id\":7,\"text\":\"\"}]");
+  }
+
+  @Test
+  void theFirstChangeAfterADeploymentGivesEveryElementItsNewProperty() {
+    IntFunction<Object> item = i -> new Item(i, "");
+    Function<IntFunction<Object>, WorkflowType<String, String>> appendingForever =
+        element ->
+            RacingCluster.type((context, _) -> {
+              List<Object> list = new ReplicatedList<>("list");
+              list.addAll(IntStream.range(0, 60).mapToObj(element).toList());
+              while (true) {
+                list.add(element.apply(context.receive("go", Integer.class)));
+              }
+            });
+    var cluster = started(OwnersMode.LEADER, Envelopes.NONE, appendingForever.apply(Bare::new));
+    for (int next = 60; next < 63; next++) {
+      cluster.deploy(appendingForever.apply(item));
+      cluster.signal("w", "go", "" + next);
+      assertThat(query(cluster, Envelopes.NONE, 2, "list"))
+          .isEqualTo(json(IntStream.rangeClosed(0, next).mapToObj(item).toList()));
+    }
+    assertThat(journal(cluster)).filteredOn(CollectionChangesTest::isChange).hasSize(2);
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.raftoral.workflow.internal.engine.replica.Branch;
 import io.raftoral.workflow.internal.engine.replica.Operation;
 import io.raftoral.workflow.internal.engine.replica.RunProgram;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
+import io.raftoral.workflow.internal.payload.CollectionJson;
 import io.raftoral.workflow.internal.payload.Payloads;
 import io.raftoral.workflow.internal.payload.TypedValue;
 import io.raftoral.workflow.internal.wire.Result;
@@ -32,6 +33,9 @@ public final class Variable<T extends @Nullable Object>
   /** A larger collection is not watched for mutations, which would encode it at every change. */
   private static final int MAX_WATCHED_BYTES = 16 << 10;
 
+  /** The weight of a journal entry that a reader scans on its way from a change to the one before. */
+  private static final int SCANNED_ENTRY_BYTES = 8;
+
   private final RunContext context;
   private final Branch owner;
   private final String name;
@@ -48,6 +52,15 @@ public final class Variable<T extends @Nullable Object>
 
   /** The JSON size of the changes that were recorded since the last whole value. */
   private long changeBytes;
+
+  /** The journal position before the last whole value. */
+  private long wholePosition;
+
+  /** Whether the journal has elements as another build encoded them, with other properties. */
+  private boolean hasOutdatedElements;
+
+  /** See {@link CollectionJson#needsWholeValues}. Once set, it stays set. */
+  private boolean needsWholeValues;
 
   /** The value when it was assigned; null unless a {@link MutationListener} watches it. */
   private byte @Nullable [] watchedJson;
@@ -147,10 +160,18 @@ public final class Variable<T extends @Nullable Object>
                 + elementBytes(valueBytes)
                 + elementBytes(added.length)
                 - elementBytes(removed.length));
+    boolean followsLastValue = context.recordedCollections.get(name) == change.before();
+    T unseen = followsLastValue ? change.added() : change.after();
+    needsWholeValues =
+        needsWholeValues || CollectionJson.needsWholeValues(new TypedValue(context.payloads(), type, unseen));
+    long position = writer.journal().position();
+    long scannedBytes = SCANNED_ENTRY_BYTES * (position - wholePosition);
     boolean recordsChange =
-        context.recordedCollections.get(name) == change.before()
+        followsLastValue
+            && !needsWholeValues
+            && !(hasOutdatedElements && writer.journal().isLive())
             && bytes > MAX_ALWAYS_WHOLE_BYTES
-            && changeBytes + delta.json().length < bytes
+            && changeBytes + delta.json().length + scannedBytes < bytes
             && bytes <= context.services().maxValueBytes(context.info())
             // An application's Jackson module may encode collections in its own way.
             && added[0] == (change.after() instanceof List ? '[' : '{');
@@ -158,10 +179,14 @@ public final class Variable<T extends @Nullable Object>
         recordsChange
             ? delta.or(() -> whole(change.after()))
             : whole(change.after()).or(() -> delta);
+    Outcome outcome = record(writer, operation);
+    boolean isRecordedChange = outcome instanceof Outcome.Assigned each && each.isChange();
+    hasOutdatedElements = (isRecordedChange && hasOutdatedElements) || !operation.matches(outcome);
     // Another build may have chosen the other form. The count then restarts too, or the replay
     // would encode the whole collection at every later change.
-    boolean isChange = record(writer, operation) && recordsChange;
+    boolean isChange = isRecordedChange && recordsChange;
     changeBytes = isChange ? changeBytes + delta.json().length : 0;
+    wholePosition = isChange ? wholePosition : position;
     context.recordedCollections.put(name, change.after());
     value = change.after();
     int newBytes = recordsChange ? bytes : operation.json().length;
@@ -206,9 +231,9 @@ public final class Variable<T extends @Nullable Object>
     return writer;
   }
 
-  /** Records or replays an assignment, and returns whether the journal has it as a change. */
+  /** Records or replays an assignment, and returns it as the journal has it. */
   @CanIgnoreReturnValue
-  private boolean record(Branch writer, Operation.Assign assign) {
+  private Outcome record(Branch writer, Operation.Assign assign) {
     Outcome outcome =
         writer.perform(
             assign,
@@ -218,7 +243,7 @@ public final class Variable<T extends @Nullable Object>
     if (outcome instanceof Outcome.Assigned(_, Result.Failure refused, _)) {
       throw RunContext.toException(what(), refused);
     }
-    return outcome instanceof Outcome.Assigned assigned && assigned.isChange();
+    return outcome;
   }
 
   private void onAssigned(int bytes) {
