@@ -42,7 +42,6 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "simulate",
-    subcommands = {CheckHistoryCommand.class, MutantsCommand.class},
     mixinStandardHelpOptions = true,
     exitCodeOnInvalidInput = ExitCodes.USAGE,
     exitCodeOnExecutionException = ExitCodes.CRASH,

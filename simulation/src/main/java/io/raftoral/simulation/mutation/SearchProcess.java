@@ -75,16 +75,10 @@ public final class SearchProcess {
     }
   }
 
-  /**
-   * Returns the transformations by class name for a mutant or a planted bug; none for an empty
-   * string.
-   */
+  /** Returns the transformations by class name for a planted bug; none for an empty string. */
   private static Map<String, UnaryOperator<byte[]>> changes(String change) {
     Map<String, UnaryOperator<byte[]>> changes = new LinkedHashMap<>();
-    if (change.indexOf('\t') >= 0) {
-      Mutant mutant = Mutant.parse(change);
-      changes.put(mutant.className(), original -> Mutations.apply(original, mutant));
-    } else if (!change.isEmpty()) {
+    if (!change.isEmpty()) {
       for (Patch patch : PlantedBug.parse(change).patches()) {
         changes.merge(
             patch.className(),

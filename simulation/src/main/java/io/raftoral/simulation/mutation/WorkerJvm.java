@@ -59,7 +59,7 @@ public final class WorkerJvm implements AutoCloseable {
   /**
    * Runs seeds against a change.
    *
-   * @param change a planted bug's name, an encoded mutant, or an empty string
+   * @param change a planted bug's name, or an empty string
    * @return the first failing seed and its violated invariant, {@link SearchProcess#UNNOTICED} or
    *     {@link SearchProcess#REFUSED}; null after the timeout
    * @throws UncheckedIOException if no JVM can be started

@@ -21,28 +21,13 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 class SimulateCommandTest {
-  private static final String HISTORIES =
-      Path.of(System.getProperty("raftoral.root", ".."), "simulation/src/test/resources/histories")
-          + "/";
-
   private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
 
   private int run(String... arguments) {
     PrintStream out = new PrintStream(printed, true, StandardCharsets.UTF_8);
-    return new CommandLine(new SimulateCommand(out), factory(out))
+    return new CommandLine(new SimulateCommand(out))
         .setErr(new PrintWriter(new StringWriter(), true))
         .execute(arguments);
-  }
-
-  private static CommandLine.IFactory factory(PrintStream out) {
-    return new CommandLine.IFactory() {
-      @Override
-      public <K> K create(Class<K> type) throws Exception {
-        return type == CheckHistoryCommand.class
-            ? type.cast(new CheckHistoryCommand(out))
-            : CommandLine.defaultFactory().create(type);
-      }
-    };
   }
 
   private String printed() {
@@ -173,34 +158,6 @@ class SimulateCommandTest {
     assertThat(run("--plan", directory.resolve("none.json").toString())).isEqualTo(5);
     assertThat(run("--no-such-option")).isEqualTo(5);
     assertThat(printed()).contains("unknown profile: chaos").doesNotContain("\tat ");
-  }
-
-  @Test
-  void exitCodeReflectsTheHistoryVerdict() {
-    assertThat(
-            run("check-history", HISTORIES + "linearizable.edn", HISTORIES + "lines-of-a-log.log"))
-        .isZero();
-    assertThat(run("check-history", HISTORIES + "linearizable.edn", HISTORIES + "stale-read.edn"))
-        .isEqualTo(1);
-    assertThat(run("check-history", "--budget", "2", HISTORIES + "linearizable.edn")).isEqualTo(2);
-    assertThat(run("check-history", HISTORIES + "none.edn")).isEqualTo(5);
-  }
-
-  @Test
-  void invalidFileDoesNotHideOtherVerdicts() {
-    assertThat(
-            run(
-                "check-history",
-                HISTORIES + "stale-read.edn",
-                "pom.xml",
-                HISTORIES + "linearizable.edn"))
-        .isEqualTo(1);
-    assertThat(printed())
-        .contains("stale-read.edn: ILLEGAL")
-        .contains("pom.xml is not a valid history")
-        .contains("linearizable.edn: LINEARIZABLE");
-    assertThat(run("check-history", HISTORIES + "none.edn", HISTORIES + "linearizable.edn"))
-        .isEqualTo(5);
   }
 
   @Test
