@@ -52,7 +52,8 @@ class LearningPathTest {
   @Test
   void noPageDescribesEditions() throws IOException {
     // A page may link to the upgrade step.
-    assertThat(pagesWith("(?i)(?<!#remove-)\\bedition|(?-i:\\bTHREADS\\b)|scheduling = ")).isEmpty();
+    assertThat(pagesWith("(?i)(?<!#remove-)\\bedition|(?-i:\\bTHREADS\\b)|scheduling = "))
+        .isEmpty();
   }
 
   private static List<String> path() throws IOException {

@@ -38,11 +38,7 @@ public final class BulkStarter<I, O extends @Nullable Object> {
   }
 
   private void startAll(
-      String prefix,
-      int from,
-      int to,
-      I input,
-      Consumer<WorkflowHandle<O>> afterStart)
+      String prefix, int from, int to, I input, Consumer<WorkflowHandle<O>> afterStart)
       throws InterruptedException {
     Semaphore slots = new Semaphore(CONCURRENCY);
     AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A cluster of workflow nodes for benchmarks, all embedded in this JVM, with default options unless
- * the caller sets others. The <i>active</i> node is the leader, once it is ready to execute workflows.
+ * the caller sets others. The <i>active</i> node is the leader, once it is ready to execute
+ * workflows.
  */
 public final class EngineCluster implements AutoCloseable {
   /** An election timeout long enough that a saturated machine causes no election. */
@@ -51,17 +52,15 @@ public final class EngineCluster implements AutoCloseable {
    * Starts nodes {@code n1}, {@code n2}, … and waits until all have caught up. The directory is
    * empty, or has the data of an earlier cluster of the same size.
    *
-   * <p>{@code types} creates each node's workflow types, given
-   * a check for whether that node is the active leader. Ordinary workflows must not depend on that,
-   * but benchmarks use it for pacing.
+   * <p>{@code types} creates each node's workflow types, given a check for whether that node is the
+   * active leader. Ordinary workflows must not depend on that, but benchmarks use it for pacing.
    */
   public static EngineCluster start(
       int nodeCount,
       Path directory,
       Function<BooleanSupplier, List<WorkflowType<?, ?>>> types,
       Consumer<NodeBuilder> settings) {
-    EngineCluster cluster =
-        new EngineCluster(nodeCount, directory, types, settings);
+    EngineCluster cluster = new EngineCluster(nodeCount, directory, types, settings);
     boolean complete = false;
     try {
       cluster.addresses.keySet().forEach(cluster::startNode);

@@ -23,9 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import tools.jackson.databind.json.JsonMapper;
 
-/**
- * Runs three {@link ServiceNode}s, numbered from 1, each with its own host and disk delay.
- */
+/** Runs three {@link ServiceNode}s, numbered from 1, each with its own host and disk delay. */
 public final class ServiceCluster implements AutoCloseable {
   public static final List<Integer> NODES = List.of(1, 2, 3);
 

@@ -173,18 +173,15 @@ final class CompareCommand extends MeasuringCommand {
 
   private void measureReplicated(ReplicatedReport report) throws IOException, InterruptedException {
     checkRange("--rate", rate, 2, 10_000);
-    if (workflows
-        || transactions
-        || fiveSteps
-        || valueBytes != 256
-        || !outstanding.isEmpty()) {
+    if (workflows || transactions || fiveSteps || valueBytes != 256 || !outstanding.isEmpty()) {
       throw usage(
           "--replicated has a fixed load: synced orders of 256 bytes, from 64 and 256 callers");
     }
     List<SystemSetup> systems = new ArrayList<>(ReplicatedTrial.SYSTEMS);
     systems.removeIf(each -> !only.isEmpty() && !only.contains(each.name()));
     if (systems.size() < only.size()) {
-      throw usage("--only: with --replicated, valid systems are raftoral, raftoral-every-node, restate, dbos");
+      throw usage(
+          "--only: with --replicated, valid systems are raftoral, raftoral-every-node, restate, dbos");
     }
     printTitle("Order workflows on three nodes, with a round trip of 2 ms");
     TrialProcess trials = new TrialProcess(root(), heap, List.of());

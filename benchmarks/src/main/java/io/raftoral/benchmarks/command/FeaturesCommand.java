@@ -65,7 +65,8 @@ final class FeaturesCommand extends MeasuringCommand {
     if (needsCheckout && !Files.isDirectory(root().resolve("python/src"))) {
       throw usage("the python and cli rows need a checkout; run its launcher, or --via java,http");
     }
-    printTitle("Milliseconds for each feature on one node, best of up to " + MAX_ROUNDS + " rounds");
+    printTitle(
+        "Milliseconds for each feature on one node, best of up to " + MAX_ROUNDS + " rounds");
     SplittableRandom seeds = new SplittableRandom(seed);
     boolean passed = true;
     try (FeatureNode node = new FeatureNode(root(), freshDirectory())) {

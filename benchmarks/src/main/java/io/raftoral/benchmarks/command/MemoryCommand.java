@@ -133,19 +133,16 @@ final class MemoryCommand extends MeasuringCommand {
       // The first workflows may already be suspended when the last one starts.
       heapBytesPerAwakeRun =
           (double) (awakeHeapBytes - suspendedHeapBytes) / Math.max(1, awakeRunCount);
-      suspendedMibPerNode =
-          Math.max(0, (double) (suspendedHeapBytes - before) / NODES / (1 << 20));
+      suspendedMibPerNode = Math.max(0, (double) (suspendedHeapBytes - before) / NODES / (1 << 20));
     }
-    double diskBytesPerRun =
-        (double) ScratchDirectories.bytes(directory) / ((long) NODES * count);
+    double diskBytesPerRun = (double) ScratchDirectories.bytes(directory) / ((long) NODES * count);
     progress("open " + count + ": cold start");
     long restartNanos = System.nanoTime();
     long coldStartMs;
     long nodeStartMs;
     try (EngineCluster cluster = start(directory, workflows)) {
       coldStartMs = (System.nanoTime() - restartNanos) / 1_000_000;
-      nodeStartMs =
-          cluster.restart(cluster.killFollower());
+      nodeStartMs = cluster.restart(cluster.killFollower());
       cluster.kill();
     }
     report(
@@ -160,7 +157,8 @@ final class MemoryCommand extends MeasuringCommand {
   }
 
   private EngineCluster start(Path directory, StepWorkflows workflows) {
-    return EngineCluster.start(NODES, directory, _ -> workflows.all(), EngineCluster::tolerateOverload);
+    return EngineCluster.start(
+        NODES, directory, _ -> workflows.all(), EngineCluster::tolerateOverload);
   }
 
   /** Runs that have a thread, over all nodes. */
@@ -173,7 +171,8 @@ final class MemoryCommand extends MeasuringCommand {
     Path directory = freshDirectory();
     long count = (long) ended * steps;
     int tenth = Math.ceilDiv(ended, 10);
-    ResultRow result = new ResultRow("disk").field("checkpoints", count).field("value_bytes", VALUE_BYTES);
+    ResultRow result =
+        new ResultRow("disk").field("checkpoints", count).field("value_bytes", VALUE_BYTES);
     long emptyHeap = Footprint.settledHeapBytes();
     double logBytesPerCheckpoint;
     try (EngineCluster cluster = start(directory, workflows)) {
@@ -186,8 +185,7 @@ final class MemoryCommand extends MeasuringCommand {
       }
       logBytesPerCheckpoint =
           (double) cluster.measurements(cluster.awaitActive()).log().bytes() / count;
-      show(
-          result, "Live heap MiB per node", "heap_mib_per_node", heapMibAbove(emptyHeap) / NODES);
+      show(result, "Live heap MiB per node", "heap_mib_per_node", heapMibAbove(emptyHeap) / NODES);
     }
     // The graceful shutdown has flushed the state to disk.
     double stateBytes = (double) ScratchDirectories.bytes(directory.resolve("n1").resolve("state"));

@@ -86,8 +86,7 @@ public final class Comparison {
     Path data = ScratchDirectories.create(directory);
     try {
       listener.measured(
-          new RoundResult(
-              system, trials.run(system, load.plan(system, data, concurrency))));
+          new RoundResult(system, trials.run(system, load.plan(system, data, concurrency))));
     } finally {
       ScratchDirectories.delete(data);
     }

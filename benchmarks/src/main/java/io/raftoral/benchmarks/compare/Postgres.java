@@ -46,11 +46,7 @@ public final class Postgres implements AutoCloseable {
     initialize(data);
     int port = FreePorts.next();
     List<String> command =
-        serverCommand(
-            data,
-            "port=" + port,
-            "listen_addresses=127.0.0.1",
-            "synchronous_commit=on");
+        serverCommand(data, "port=" + port, "listen_addresses=127.0.0.1", "synchronous_commit=on");
     return launch(directory, "127.0.0.1:" + port, command);
   }
 

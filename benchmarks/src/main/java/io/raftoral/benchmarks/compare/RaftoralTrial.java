@@ -64,13 +64,13 @@ final class RaftoralTrial {
   }
 
   private static Workload orders(
-      TrialPlan plan, int nodes, Consumer<NodeBuilder> settings, Function<EngineCluster, RaftoralClient> connect) {
+      TrialPlan plan,
+      int nodes,
+      Consumer<NodeBuilder> settings,
+      Function<EngineCluster, RaftoralClient> connect) {
     EngineCluster cluster =
         EngineCluster.start(
-            nodes,
-            plan.directory(),
-            _ -> List.of(WorkflowType.of(OrderWorkflow.class)),
-            settings);
+            nodes, plan.directory(), _ -> List.of(WorkflowType.of(OrderWorkflow.class)), settings);
     RaftoralClient client = connect.apply(cluster);
     return new OrderLoad(
         plan,

@@ -55,7 +55,15 @@ public final class ReplicatedReport {
     List<String> lines = new ArrayList<>();
     lines.add(
         format.formatted(
-            "phase", "system", "orders/s", "p50 ms", "p99 ms", "max ms", "retried", "failed", "unanswered"));
+            "phase",
+            "system",
+            "orders/s",
+            "p50 ms",
+            "p99 ms",
+            "max ms",
+            "retried",
+            "failed",
+            "unanswered"));
     phases.forEach((phase, systems) ->
         systems.forEach((system, windows) -> {
           List<Object> cells = new ArrayList<>(List.of(phase, system));

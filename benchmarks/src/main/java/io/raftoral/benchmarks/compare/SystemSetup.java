@@ -43,8 +43,7 @@ public record SystemSetup(
   private static SystemSetup parse(String row) {
     String[] cells = row.split(" *\\| *", -1);
     ComparedOperation operation = ComparedOperation.valueOf(cells[2]);
-    return new SystemSetup(
-        cells[0], cells[1], operation, cells[3], PACKAGE + cells[4], cells[5]);
+    return new SystemSetup(cells[0], cells[1], operation, cells[3], PACKAGE + cells[4], cells[5]);
   }
 
   /** Looks up a setup by name, or throws {@link IllegalArgumentException}. */

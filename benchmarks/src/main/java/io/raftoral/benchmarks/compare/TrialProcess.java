@@ -74,7 +74,11 @@ public final class TrialProcess {
   }
 
   private List<String> output(
-      SystemSetup system, TrialPlan plan, List<String> launcher, List<String> extraFlags, double loadSeconds)
+      SystemSetup system,
+      TrialPlan plan,
+      List<String> launcher,
+      List<String> extraFlags,
+      double loadSeconds)
       throws IOException, InterruptedException, UnavailableException {
     List<String> flags = new ArrayList<>(FLAGS);
     flags.addAll(

@@ -58,7 +58,10 @@ final class CountedWorkflows implements AutoCloseable {
             NODES,
             directory,
             active -> List.of(type(active)),
-            node -> node.electionTimeout(ELECTION_TIMEOUT).register(OrderWorkflow.class).register(PLAIN_ORDER));
+            node ->
+                node.electionTimeout(ELECTION_TIMEOUT)
+                    .register(OrderWorkflow.class)
+                    .register(PLAIN_ORDER));
   }
 
   private WorkflowType<Work, Integer> type(BooleanSupplier active) {

@@ -37,7 +37,8 @@ public final class FeatureNode implements AutoCloseable {
   public FeatureNode(Path root, Path directory) throws IOException {
     this.root = root;
     this.directory = directory;
-    store = PayloadStore.of(ObjectStore.directory(Files.createTempDirectory(directory, "payloads")));
+    store =
+        PayloadStore.of(ObjectStore.directory(Files.createTempDirectory(directory, "payloads")));
     cluster =
         EngineCluster.start(
             1,

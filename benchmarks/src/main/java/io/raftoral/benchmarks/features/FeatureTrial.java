@@ -33,8 +33,8 @@ import java.util.stream.IntStream;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * One measurement of a {@link Feature}. Each method prepares its runs, times {@link #size} uses of the
- * feature, and checks the results.
+ * One measurement of a {@link Feature}. Each method prepares its runs, times {@link #size} uses of
+ * the feature, and checks the results.
  */
 final class FeatureTrial {
   private final FeatureNode node;

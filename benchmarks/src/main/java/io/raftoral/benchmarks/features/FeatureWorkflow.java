@@ -92,7 +92,9 @@ public class FeatureWorkflow {
       case LIMITED_STEPS -> sum(Workflow.all(input.values(), value -> limitedStep(value)));
       case FAN_OUT -> sum(Workflow.all(input.values(), value -> step(value)));
       case TASKS ->
-          sum(Workflow.all(input.values(), value -> Workflow.task(task(input.text()), value).call()));
+          sum(
+              Workflow.all(
+                  input.values(), value -> Workflow.task(task(input.text()), value).call()));
       case ASSIGNMENTS, TIMERS -> assign(input);
       case CHILDREN -> runChildren(input);
       case SAGA -> compensate(input);

@@ -91,7 +91,9 @@ record JavaFeatureClient(RaftoralClient client) implements FeatureClient {
   @Override
   public void backfill(String schedule, String input, Instant from, Instant before) {
     ScheduleTiming daily = ScheduleTiming.every(Duration.ofDays(1));
-    client.schedules().create(schedule, daily, FeatureWorkflow.TYPE, input, ScheduleOptions.DEFAULT);
+    client
+        .schedules()
+        .create(schedule, daily, FeatureWorkflow.TYPE, input, ScheduleOptions.DEFAULT);
     client.schedules().backfill(schedule, from, before);
   }
 

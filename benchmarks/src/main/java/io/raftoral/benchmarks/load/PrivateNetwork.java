@@ -8,10 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Simulates hosts with Linux network namespaces, connected by a router that can delay
- * packets.
- */
+/** Simulates hosts with Linux network namespaces, connected by a router that can delay packets. */
 public final class PrivateNetwork implements AutoCloseable {
   private final String prefix;
   private final int hosts;

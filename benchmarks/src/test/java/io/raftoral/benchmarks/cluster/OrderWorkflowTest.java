@@ -17,8 +17,7 @@ class OrderWorkflowTest {
   @Test
   void stepsAndAssignmentsAreRecorded(@TempDir Path directory) {
     WorkflowType<?, ?> type = WorkflowType.of(OrderWorkflow.class);
-    try (var cluster =
-        EngineCluster.start(1, directory, _ -> List.of(type), _ -> {})) {
+    try (var cluster = EngineCluster.start(1, directory, _ -> List.of(type), _ -> {})) {
       RaftoralClient client = cluster.client();
       client.start(OrderWorkflow::run, "order", new SampleOrders(256).next()).result();
       List<String> names = client.history("order").map(HistoryEntry::name).toList();

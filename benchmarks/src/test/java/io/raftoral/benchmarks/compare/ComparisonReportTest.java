@@ -38,8 +38,7 @@ class ComparisonReportTest {
 
   @Test
   void plansAndResultsRoundTripThroughTheirTextFormats() {
-    TrialPlan plan =
-        new TrialPlan("", Path.of("/tmp/a b"), 256, 100, true, 10, 240, 0.5, 5, 16);
+    TrialPlan plan = new TrialPlan("", Path.of("/tmp/a b"), 256, 100, true, 10, 240, 0.5, 5, 16);
     assertThat(TrialPlan.parse(plan.arguments().toArray(String[]::new))).isEqualTo(plan);
 
     Figures figures = new Figures(16, 1234.5, 1, 2, 3, 4, 1.9, 0.1, 600, 95, true);

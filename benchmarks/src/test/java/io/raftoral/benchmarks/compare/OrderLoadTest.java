@@ -21,7 +21,13 @@ class OrderLoadTest {
 
   /** Closing the load checks the result and status of one more run. */
   @ParameterizedTest
-  @ValueSource(strings = {"raftoral-orders", "raftoral-orders-every-node", "raftoral-orders-single", "raftoral-orders-remote"})
+  @ValueSource(
+      strings = {
+        "raftoral-orders",
+        "raftoral-orders-every-node",
+        "raftoral-orders-single",
+        "raftoral-orders-remote"
+      })
   void orderWorkflowHasTheResultAndStatusThatPeersMustHave(String system) throws Exception {
     try (Workload load = RaftoralTrial.start(plan(SystemSetup.named(system).variant()))) {
       assertThat(load.run(2, 0, 0.2).refused()).isZero();

@@ -39,10 +39,12 @@ class StepCountsTest {
   void growthAboveTenPercentIsReported() {
     Counts before =
         Counts.parse(
-            List.of("signal\tsyncs\t6.00", "lone-effect\tcopies\t7.00", "lone-effect\tsyncs\t3.00"));
+            List.of(
+                "signal\tsyncs\t6.00", "lone-effect\tcopies\t7.00", "lone-effect\tsyncs\t3.00"));
     Counts after =
         Counts.parse(
-            List.of("signal\tsyncs\t9.00", "lone-effect\tcopies\t7.60", "lone-effect\tsyncs\t1.00"));
+            List.of(
+                "signal\tsyncs\t9.00", "lone-effect\tcopies\t7.60", "lone-effect\tsyncs\t1.00"));
     assertThat(after.regressionsSince(before)).containsExactly("signal: syncs 9.0 instead of 6.0");
     assertThat(before.regressionsSince(after))
         .containsExactly("lone-effect: syncs 3.0 instead of 1.0");

@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * An independent model of one queue, as specified in {@code docs/schedules.md#queues}. It receives operator
- * requests and the applier's decisions in log order, and reports each illegal step.
+ * An independent model of one queue, as specified in {@code docs/schedules.md#queues}. It receives
+ * operator requests and the applier's decisions in log order, and reports each illegal step.
  *
  * <p>The workflows of one key and priority form a FIFO subqueue. A subqueue has a queue position
  * while its key is below its limit, and gets a new one after each dispatch. A permit goes to the

@@ -273,8 +273,9 @@ final class RandomCommands {
               id,
               info.run(),
               1,
-              List.of(new Command.Restart.BranchPrefix(
-                  BranchPath.MAIN, List.of(assigned()), List.of())),
+              List.of(
+                  new Command.Restart.BranchPrefix(
+                      BranchPath.MAIN, List.of(assigned()), List.of())),
               reader.inbox(info),
               head.status().ended() ? Command.Restart.SOURCE_ENDED : head.requests().signals(),
               request);

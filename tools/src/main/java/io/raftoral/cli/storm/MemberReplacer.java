@@ -10,8 +10,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Replaces members one at a time while nodes are killed, following {@code docs/failover.md}. Runs on
- * one thread.
+ * Replaces members one at a time while nodes are killed, following {@code docs/failover.md}. Runs
+ * on one thread.
  */
 final class MemberReplacer {
   /** How long a step is retried. Every step is idempotent and resumable. */

@@ -102,8 +102,8 @@ record SaleAudit(
   }
 
   /**
-   * Returns the bound from docs/schedules.md#queues on calls that start in a window: the permits that the
-   * rate grants in it, plus earlier permits whose calls were delayed.
+   * Returns the bound from docs/schedules.md#queues on calls that start in a window: the permits
+   * that the rate grants in it, plus earlier permits whose calls were delayed.
    */
   static long maxStarts(QueueLimits limits, int seconds) {
     return limits.burst()

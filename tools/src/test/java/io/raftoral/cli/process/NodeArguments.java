@@ -12,8 +12,7 @@ import java.util.stream.Stream;
 final class NodeArguments {
   private NodeArguments() {}
 
-  static List<String> of(
-      ClusterProcesses nodes, String name, Owners owners, Object... extra) {
+  static List<String> of(ClusterProcesses nodes, String name, Owners owners, Object... extra) {
     Stream<Object> common =
         Stream.of(name, nodes.address(name), nodes.peers(), nodes.directory(), owners);
     return Stream.concat(common, Stream.of(extra)).map(String::valueOf).toList();

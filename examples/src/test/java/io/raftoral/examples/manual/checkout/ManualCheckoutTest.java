@@ -104,13 +104,15 @@ class ManualCheckoutTest {
 
   @Test
   void anOpenRunContinuesWithTheNewCode() {
-    VirtualCluster.of(3).register(CheckoutBefore.class, shop).run(cluster -> {
-      var run = cluster.start(CheckoutBefore::run, "order-42", declinedOrder);
-      cluster.advance(Duration.ofDays(1));
-      cluster.deploy(Checkout.class, shop);
-      run.signal(CheckoutBefore::useCard, "visa");
-      assertThat(run.result()).isEqualTo("parcel to home");
-    });
+    VirtualCluster.of(3)
+        .register(CheckoutBefore.class, shop)
+        .run(cluster -> {
+          var run = cluster.start(CheckoutBefore::run, "order-42", declinedOrder);
+          cluster.advance(Duration.ofDays(1));
+          cluster.deploy(Checkout.class, shop);
+          run.signal(CheckoutBefore::useCard, "visa");
+          assertThat(run.result()).isEqualTo("parcel to home");
+        });
   }
 
   /** The previous release, which accepted only one other card and did not ship. */

@@ -38,7 +38,8 @@ class LateMessageTest {
 
   private static String step(WorkflowContext context, int seconds) {
     return context
-        .sideEffect("step", String.class, _ -> SimulatedCall.taking(ofSeconds(seconds)).call(() -> ""))
+        .sideEffect(
+            "step", String.class, _ -> SimulatedCall.taking(ofSeconds(seconds)).call(() -> ""))
         .withTimeout(ofMinutes(5))
         .call();
   }
@@ -268,9 +269,12 @@ class LateMessageTest {
                   ? context.race(List.of(deadline, () -> context.receive("stop", String.class)))
                   : deadline.call();
           String inTime = pollAll(context);
-          return form.equals("step") ? inTime + step(context, 0) + " then " + pollAll(context) : inTime;
+          return form.equals("step")
+              ? inTime + step(context, 0) + " then " + pollAll(context)
+              : inTime;
         };
-    String[] warnings = form.equals("step") ? new String[0] : new String[] {RunWarning.UNHANDLED_MESSAGE};
+    String[] warnings =
+        form.equals("step") ? new String[0] : new String[] {RunWarning.UNHANDLED_MESSAGE};
     assertOutcome(auction, result, warnings);
   }
 

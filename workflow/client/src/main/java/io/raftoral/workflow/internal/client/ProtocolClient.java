@@ -643,10 +643,11 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
             new Request.CompleteStep(id, requestId, step, number, at, bytes(json), callerIdentity));
     return (Request.CompleteStep.Response)
         Objects.requireNonNull(
-            Payloads.ofRequests().decode(
-                "the response",
-                Request.CompleteStep.Response.class,
-                expected(Answer.Answered.class, answer).json()));
+            Payloads.ofRequests()
+                .decode(
+                    "the response",
+                    Request.CompleteStep.Response.class,
+                    expected(Answer.Answered.class, answer).json()));
   }
 
   void endBackoff(String id, String step, boolean fail, String requestId, boolean confirmed) {
@@ -1176,7 +1177,8 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
         if (loss != null
             && isView
             && !ResultViews.readsNothing(
-                new TypedValue(Payloads.ofRequests(), Object.class, value), completed.resultJson())) {
+                new TypedValue(Payloads.ofRequests(), Object.class, value),
+                completed.resultJson())) {
           ValueWarnings.once(
               loss, "a " + completed.resultType() + " is read as another class: " + loss);
         } else if (loss != null) {
@@ -1204,7 +1206,9 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"})
   private static <O extends @Nullable Object> O result(String id, Type resultType, byte[] json) {
     Object value =
-        Payloads.ofRequests().trusted().decode("the result of workflow \"" + id + "\"", resultType, json);
+        Payloads.ofRequests()
+            .trusted()
+            .decode("the result of workflow \"" + id + "\"", resultType, json);
     return (O) value;
   }
 

@@ -39,9 +39,9 @@ public final class CollectionJson {
   }
 
   /**
-   * Whether a collection with these elements cannot be assembled. IDs from {@code
-   * @JsonIdentityInfo} are valid only within one document, and Jackson writes, but does not parse,
-   * a name with an unpaired surrogate.
+   * Whether a collection with these elements cannot be assembled. IDs from
+   * {@code @JsonIdentityInfo} are valid only within one document, and Jackson writes, but does not
+   * parse, a name with an unpaired surrogate.
    */
   public static boolean needsWholeValues(TypedValue value) {
     boolean[] found = {false};
@@ -57,7 +57,8 @@ public final class CollectionJson {
 
           @Override
           public JsonGenerator writeName(String name) {
-            found[0] |= name.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE);
+            found[0] |=
+                name.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE);
             return super.writeName(name);
           }
         }) {

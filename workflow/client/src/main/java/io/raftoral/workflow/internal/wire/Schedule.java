@@ -352,12 +352,13 @@ public record Schedule(
   }
 
   private long hash(long sinceMs, Progress pauseState) {
-    Schedule settings = copyWith(draft -> {
-      draft.createdMs = sinceMs;
-      draft.progress = pauseState;
-      draft.revision = "";
-      draft.inputWrites = List.of();
-    });
+    Schedule settings =
+        copyWith(draft -> {
+          draft.createdMs = sinceMs;
+          draft.progress = pauseState;
+          draft.revision = "";
+          draft.inputWrites = List.of();
+        });
     return ByteBuffer.wrap(Sha256.newDigest().digest(settings.encode().toByteArray())).getLong();
   }
 

@@ -62,8 +62,7 @@ class UndeclaredExceptionsTest {
   @MethodSource("failures")
   void anyExceptionOfAStoreIsAnOutage(Exception failure) {
     LargeValues values = LargeValues.of(PayloadStore.of(new FailingStore(failure)));
-    var reference =
-        new ValueReference("transfers/1-" + "0".repeat(32), 1, Sha256.hex(JSON), "");
+    var reference = new ValueReference("transfers/1-" + "0".repeat(32), 1, Sha256.hex(JSON), "");
 
     assertOutage(failure, () -> values.upload(LargeValues.tag("c", "w"), JSON, 1, ""));
     assertOutage(failure, () -> values.download("a value", reference));

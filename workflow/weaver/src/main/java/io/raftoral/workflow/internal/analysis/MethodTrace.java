@@ -145,7 +145,8 @@ final class MethodTrace {
     caller.heldLocks.retainAll(heldAtExit);
     if (trace.isExact && method.method().methodType().stringValue().endsWith(")Z")) {
       // A predicate returns constants, which its tests choose.
-      tests.forEach(each -> result = result.or(Aliases.of(new Aliases.Loaded(each.state, each.event))));
+      tests.forEach(
+          each -> result = result.or(Aliases.of(new Aliases.Loaded(each.state, each.event))));
     }
     return result;
   }
@@ -262,7 +263,8 @@ final class MethodTrace {
       trace.firstStep.onCondition(operands);
       operands
           .only(Aliases.Loaded.class)
-          .forEach(each -> tests.add(new Test(trace.events.size(), each.target(), branch.target())));
+          .forEach(
+              each -> tests.add(new Test(trace.events.size(), each.target(), branch.target())));
     } else if (!eventsAtLabels.containsKey(branch.target())) {
       addGuardedJump(branch.target());
     }
@@ -284,8 +286,8 @@ final class MethodTrace {
   private Set<Target> testedByExits(int start, @Nullable Label repeat) {
     return tests.stream()
         .filter(each -> each.event >= start)
-        .filter(each ->
-            !eventsAtLabels.containsKey(each.target) || Objects.equals(each.target, repeat))
+        .filter(
+            each -> !eventsAtLabels.containsKey(each.target) || Objects.equals(each.target, repeat))
         .map(Test::state)
         .collect(Collectors.toSet());
   }

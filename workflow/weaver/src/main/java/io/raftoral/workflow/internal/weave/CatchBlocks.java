@@ -14,7 +14,9 @@ import java.util.BitSet;
 import java.util.HashSet;
 import java.util.Set;
 
-/** Relates the workflow code on the current stack to its {@code catch} and {@code finally} blocks. */
+/**
+ * Relates the workflow code on the current stack to its {@code catch} and {@code finally} blocks.
+ */
 public final class CatchBlocks {
   /**
    * A source line in a {@code try} block. Lines are used because weaving changes bytecode offsets.
@@ -51,7 +53,9 @@ public final class CatchBlocks {
             .anyMatch(frame -> catches(frame, thrown)));
   }
 
-  /** Whether the caller is in a {@code finally} block, or a {@code catch} that leaves its method. */
+  /**
+   * Whether the caller is in a {@code finally} block, or a {@code catch} that leaves its method.
+   */
   public static boolean isCleaningUp() {
     return WALKER.walk(frames -> frames.anyMatch(CatchBlocks::cleansUp));
   }
@@ -104,7 +108,8 @@ public final class CatchBlocks {
     CatchFlow flow = new CatchFlow(code);
     for (ExceptionCatch handler : flow.catches) {
       BitSet block = flow.block(handler);
-      boolean leaves = block.equals(flow.reachable(flow.indexOf(handler.handler()), false, _ -> false));
+      boolean leaves =
+          block.equals(flow.reachable(flow.indexOf(handler.handler()), false, _ -> false));
       for (int at = 0; at < flow.code.size(); at++) {
         CodeElement element = flow.code.get(at);
         if (element instanceof LineNumber line && flow.covers(handler, at)) {

@@ -27,8 +27,8 @@ final class Member implements AutoCloseable {
   private final ClusteredServiceContainer service;
 
   /**
-   * Starts the member. The archive's recording is forced to disk before
-   * a position in it is acknowledged.
+   * Starts the member. The archive's recording is forced to disk before a position in it is
+   * acknowledged.
    */
   Member(int id, Layout layout) {
     String media = layout.mediaDirectory("member-" + id);

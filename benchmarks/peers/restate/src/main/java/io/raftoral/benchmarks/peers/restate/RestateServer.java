@@ -43,8 +43,7 @@ final class RestateServer implements AutoCloseable {
     this.admin = admin;
   }
 
-  static RestateServer start(Path directory)
-      throws IOException, UnavailableException {
+  static RestateServer start(Path directory) throws IOException, UnavailableException {
     String node = "127.0.0.1:" + FreePorts.next();
     String ingress = "127.0.0.1:" + FreePorts.next();
     String admin = "127.0.0.1:" + FreePorts.next();

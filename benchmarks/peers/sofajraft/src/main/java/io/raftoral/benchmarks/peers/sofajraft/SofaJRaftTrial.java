@@ -69,10 +69,7 @@ public final class SofaJRaftTrial implements Workload {
           new MapMachine(Assignments.command(0, valueBytes).length, headStartBytes);
       RaftGroupService service =
           new RaftGroupService(
-              "bench",
-              member,
-              options(machine, members, directory),
-              rpcServer(member));
+              "bench", member, options(machine, members, directory), rpcServer(member));
       services.add(service);
       nodes.add(service.start());
       machine.takeSnapshotsOn(nodes.getLast(), snapshots::add);
@@ -88,8 +85,7 @@ public final class SofaJRaftTrial implements Workload {
     return server;
   }
 
-  private static NodeOptions options(
-      MapMachine machine, Configuration members, Path directory) {
+  private static NodeOptions options(MapMachine machine, Configuration members, Path directory) {
     RaftOptions raft = new RaftOptions();
     raft.setSync(true);
     NodeOptions options = new NodeOptions();

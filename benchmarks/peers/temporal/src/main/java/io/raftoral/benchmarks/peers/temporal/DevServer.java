@@ -21,8 +21,7 @@ final class DevServer implements AutoCloseable {
   private final ChildProcess process;
 
   /** Starts the server, and waits until it accepts requests. */
-  DevServer(Path directory)
-      throws IOException, InterruptedException, UnavailableException {
+  DevServer(Path directory) throws IOException, InterruptedException, UnavailableException {
 
     ProcessBuilder builder =
         new ProcessBuilder(

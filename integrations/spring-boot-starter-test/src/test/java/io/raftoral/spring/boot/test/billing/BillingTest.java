@@ -37,7 +37,8 @@ class BillingTest {
   }
 
   private void changePrice(String id, String eventId, int cents) {
-    assertThat(mvc.post().uri("/subscriptions/{id}/price?eventId={e}&cents={c}", id, eventId, cents))
+    assertThat(
+            mvc.post().uri("/subscriptions/{id}/price?eventId={e}&cents={c}", id, eventId, cents))
         .hasStatusOk();
   }
 

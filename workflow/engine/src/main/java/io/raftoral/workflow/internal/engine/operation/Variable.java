@@ -33,7 +33,9 @@ public final class Variable<T extends @Nullable Object>
   /** A larger collection is not watched for mutations, which would encode it at every change. */
   private static final int MAX_WATCHED_BYTES = 16 << 10;
 
-  /** The weight of a journal entry that a reader scans on its way from a change to the one before. */
+  /**
+   * The weight of a journal entry that a reader scans on its way from a change to the one before.
+   */
   private static final int SCANNED_ENTRY_BYTES = 8;
 
   private final RunContext context;
@@ -163,7 +165,8 @@ public final class Variable<T extends @Nullable Object>
     boolean followsLastValue = context.recordedCollections.get(name) == change.before();
     T unseen = followsLastValue ? change.added() : change.after();
     needsWholeValues =
-        needsWholeValues || CollectionJson.needsWholeValues(new TypedValue(context.payloads(), type, unseen));
+        needsWholeValues
+            || CollectionJson.needsWholeValues(new TypedValue(context.payloads(), type, unseen));
     long position = writer.journal().position();
     long scannedBytes = SCANNED_ENTRY_BYTES * (position - wholePosition);
     boolean recordsChange =

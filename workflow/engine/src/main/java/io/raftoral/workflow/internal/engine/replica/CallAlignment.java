@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Detects that calls of one side effect were inserted, removed or reordered. The journal matches
  * calls by name, so these changes look like changed arguments, which can be accepted. The
- * difference is that the recorded arguments reappear in another call. Thread-safe, and shared by all branches
- * of an incarnation.
+ * difference is that the recorded arguments reappear in another call. Thread-safe, and shared by
+ * all branches of an incarnation.
  */
 final class CallAlignment {
   /**

@@ -194,9 +194,9 @@ record Value(
     return Objects.equals(newValue, nondeterminism)
         ? this
         : copyWith(draft -> {
-            draft.ordered = ordered && newValue == null;
-            draft.nondeterminism = newValue;
-          });
+          draft.ordered = ordered && newValue == null;
+          draft.nondeterminism = newValue;
+        });
   }
 
   /** Returns a copy with additional nested nondeterminism. */
@@ -280,9 +280,9 @@ record Value(
     return externalPlace.equals(place) && !isPlainKnown
         ? this
         : copyWith(draft -> {
-            draft.known = isPlainKnown ? null : known;
-            draft.place = externalPlace;
-          });
+          draft.known = isPlainKnown ? null : known;
+          draft.place = externalPlace;
+        });
   }
 
   private Value copyWith(Consumer<Draft> change) {

@@ -176,8 +176,7 @@ public sealed interface Command {
       Epoch epoch,
       boolean effectInFlight,
       List<RunWarning> warnings)
-      implements Command {
-  }
+      implements Command {}
 
   /**
    * Assigns slots to processes.
@@ -259,8 +258,7 @@ public sealed interface Command {
       List<RunActivity> activities,
       Holder holder,
       List<Long> permitRequests)
-      implements Command {
-  }
+      implements Command {}
 
   /**
    * Removes finished runs with all their data, which frees their workflow IDs.
@@ -378,8 +376,7 @@ public sealed interface Command {
     public static final long SOURCE_ENDED = -1;
 
     /** A prefix of a branch's journal, as encoded outcomes. */
-    public record BranchPrefix(BranchPath branch, List<ByteString> outcomes, List<Long> timesMs) {
-    }
+    public record BranchPrefix(BranchPath branch, List<ByteString> outcomes, List<Long> timesMs) {}
   }
 
   /**
@@ -524,8 +521,7 @@ public sealed interface Command {
       long passedMs,
       long missedCount,
       boolean coalesces)
-      implements Command {
-  }
+      implements Command {}
 
   /**
    * Moves a schedule's due time from {@code dueMs} to {@code nextMs}, because the rules of its time

@@ -142,8 +142,9 @@ class OpenBatchTest {
     apply(CommandCodec.encode(new Command.CreateSchedule(1, schedule, "r")));
 
     for (long dueMs = 1; dueMs <= 10; dueMs++) {
-      apply(CommandCodec.encode(new Command.ScheduleDue(
-          dueMs, "s", dueMs, dueMs + 1, 1, dueMs, 0, false)));
+      apply(
+          CommandCodec.encode(
+              new Command.ScheduleDue(dueMs, "s", dueMs, dueMs + 1, 1, dueMs, 0, false)));
     }
 
     assertThat(applier.meta().openRuns()).isEqualTo(10);

@@ -183,8 +183,10 @@ class RequestsTest {
   void aRequestIsDeduplicatedAcrossManyContinuations() {
     apply(start("1"));
     apply(signal("a"));
-    apply(outcome(run(), new Outcome.Received(new InboxEntry(
-        1, "a", "s", json("1"), false, false, false))));
+    apply(
+        outcome(
+            run(),
+            new Outcome.Received(new InboxEntry(1, "a", "s", json("1"), false, false, false))));
     for (int i = 0; i < 5; i++) {
       apply(continueAsNew(run(), "1"));
       assertThat(requestStatus(apply(signal("a"))))
@@ -201,8 +203,10 @@ class RequestsTest {
 
     apply(signal("a"), continueAsNew(first, "1"));
     RunInfo second = run();
-    apply(outcome(second, new Outcome.Received(new InboxEntry(
-        1, "a", "s", json("1"), false, false, false))));
+    apply(
+        outcome(
+            second,
+            new Outcome.Received(new InboxEntry(1, "a", "s", json("1"), false, false, false))));
     apply(continueAsNew(second, "1"));
 
     assertThat(requestStatus(apply(signal("a")))).isEqualTo(RequestStatus.KNOWN);
@@ -330,8 +334,10 @@ class RequestsTest {
   void theAnswerOfAnUpdateIsFoundAfterItsRunHasContinued() {
     apply(start("1"));
     apply(new Command.Signal(nowMs, ID, "u", "add", json("1"), true));
-    apply(outcome(run(), new Outcome.Received(new InboxEntry(
-        1, "u", "add", json("1"), true, false, false))));
+    apply(
+        outcome(
+            run(),
+            new Outcome.Received(new InboxEntry(1, "u", "add", json("1"), true, false, false))));
     apply(outcome(run(), new Outcome.Answered("u", new Result.Value(json("42")))));
     for (int i = 0; i < 3; i++) {
       apply(continueAsNew(run(), "1"));
