@@ -11,7 +11,6 @@ import io.raftoral.simulation.trace.Trace;
 import io.raftoral.simulation.trace.Trace.TraceLine;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.storage.Identity;
 import io.raftoral.transport.NetworkAddress;
 import java.time.Duration;
@@ -170,7 +169,7 @@ final class BootstrapCluster {
     leaders()
         .forEach(leader ->
             leader.group.propose(ValueLog.command(++lastValue), Group.ProposalListener.IGNORE));
-    world.after(WRITE_INTERVAL_NANOS, World.NOBODY, EventKind.CLIENT, this::keepWriting);
+    world.later(WRITE_INTERVAL_NANOS, this::keepWriting);
   }
 
   void advance(long minMs, long maxMs) {

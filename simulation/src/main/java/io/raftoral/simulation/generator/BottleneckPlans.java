@@ -91,8 +91,7 @@ final class BottleneckPlans {
       }
       atMs = powerLossMs + random.between(4 * TIMEOUT_MS, 6 * TIMEOUT_MS);
     }
-    return new SimPlan(
-        SimPlan.FORMAT,
+    return PlanGenerator.plan(
         seed,
         Profile.ELECTION,
         voters,
@@ -100,8 +99,7 @@ final class BottleneckPlans {
         knobs(random.chance(0.3), random.chance(0.5), random.pick(20, 1_000)),
         new Workload(2, 2_000, TIMEOUT_MS, 4, 40, 0, 0, 0).withQuestions(1),
         faults,
-        atMs,
-        PlanGenerator.HEAL_MS);
+        atMs);
   }
 
   /** A node needs a snapshot over a link that takes up to six retry intervals for each chunk. */
@@ -116,8 +114,7 @@ final class BottleneckPlans {
     if (random.chance(0.3)) {
       faults.add(new Fault.Transfer(returnMs + random.between(0, slowMs), Target.LONGEST_LOG));
     }
-    return new SimPlan(
-        SimPlan.FORMAT,
+    return PlanGenerator.plan(
         seed,
         Profile.PARTITION,
         voters,
@@ -125,7 +122,6 @@ final class BottleneckPlans {
         knobs(true, true, 8),
         new Workload(2, 2_000, TIMEOUT_MS, 30, 40, 16, 0, 0).withQuestions(1),
         faults,
-        returnMs + slowMs,
-        PlanGenerator.HEAL_MS);
+        returnMs + slowMs);
   }
 }

@@ -39,8 +39,7 @@ final class CatchUpPlans {
     if (seed / SEED_INTERVAL % 2 == 1) {
       faults.add(new Fault.Crash(WIPE_MS + random.between(700, installMs), follower, 2_000, true));
     }
-    return new SimPlan(
-        SimPlan.FORMAT,
+    return PlanGenerator.plan(
         seed,
         Profile.DISK,
         Math.max(3, nodes),
@@ -48,7 +47,6 @@ final class CatchUpPlans {
         KNOBS,
         new Workload(3, 2_000, 20, 30, 10, 900, 0, 0),
         faults,
-        WIPE_MS + 4 * installMs,
-        PlanGenerator.HEAL_MS);
+        WIPE_MS + 4 * installMs);
   }
 }

@@ -223,17 +223,8 @@ final class DensePlans {
   }
 
   private SimPlan build(long seed, Profile profile, Workload workload, long calmMs) {
-    return new SimPlan(
-        SimPlan.FORMAT,
-        seed,
-        profile,
-        voters,
-        spares,
-        knobs,
-        workload,
-        faults,
-        toMs + calmMs,
-        PlanGenerator.HEAL_MS);
+    return PlanGenerator.plan(
+        seed, profile, voters, spares, knobs, workload, faults, toMs + calmMs);
   }
 
   private void addFaults(Set<PlanGenerator.Kind> kinds) {

@@ -135,6 +135,20 @@ public final class PlanGenerator {
     return seed % LARGE_EVERY == 0 ? large(seed, profile, nodes) : small(seed, profile, nodes);
   }
 
+  /** Returns a plan in the current format, with the usual healed phase. */
+  static SimPlan plan(
+      long seed,
+      Profile profile,
+      int voters,
+      int spares,
+      Knobs knobs,
+      Workload workload,
+      List<Fault> faults,
+      long faultMs) {
+    return new SimPlan(
+        SimPlan.FORMAT, seed, profile, voters, spares, knobs, workload, faults, faultMs, HEAL_MS);
+  }
+
   private static SimPlan small(long seed, Profile profile, int nodes) {
     SimRandom random = SimRandom.named(seed, "plan.small");
     int voters = nodes > 0 ? nodes : random.pick(3, 3, 3, 3, 3, 3, 3, 2, 4, 5);
@@ -148,20 +162,7 @@ public final class PlanGenerator {
           case UPGRADE -> (int) random.between(6, 12);
           case DEPLOY -> 1;
           case SWARM -> random.chance(SWARM_WORKFLOW_CHANCE) ? (int) random.between(1, 6) : 0;
-          case ELECTION,
-              PARTITION,
-              CRASH,
-              DISK,
-              MEMBERSHIP,
-              BOOTSTRAP,
-              OWNERS,
-              QUEUES,
-              OPERATIONS,
-              WAKEUPS,
-              REPAIRS,
-              SLOW,
-              SERVER ->
-              0;
+          default -> 0;
         };
     int schedules = workflows > 0 && random.chance(0.2) ? 1 : 0;
     long retentionMs =
@@ -179,7 +180,7 @@ public final class PlanGenerator {
     long atMs = SETTLING_ELECTION_TIMEOUTS * knobs.electionTimeoutMs() + random.between(0, 1_000);
     List<Fault> faults = new ArrayList<>();
     if (kinds.isEmpty() || random.chance(0.6)) {
-      faults.addAll(Scenarios.draw(random, atMs, voters + spares, knobs));
+      faults.addAll(new Scenarios(random, voters + spares, knobs).draw(atMs));
     } else {
       Kind kind = kinds.iterator().next();
       for (int remaining = (int) random.between(1, 3); remaining > 0; remaining--) {
@@ -200,8 +201,7 @@ public final class PlanGenerator {
     if (profile == Profile.UPGRADE || profile == Profile.DEPLOY) {
       faultMs = Math.max(faultMs, UPGRADE_MS);
     }
-    return new SimPlan(
-        SimPlan.FORMAT, seed, profile, voters, spares, knobs, workload, faults, faultMs, HEAL_MS);
+    return plan(seed, profile, voters, spares, knobs, workload, faults, faultMs);
   }
 
   /**
@@ -224,8 +224,7 @@ public final class PlanGenerator {
           faults.stream().mapToLong(fault -> fault.atMs() + fault.durationMs()).max().orElse(endMs)
               + 2 * knobs.electionTimeoutMs();
     }
-    return new SimPlan(
-        SimPlan.FORMAT, seed, Profile.OWNERS, voters, 0, knobs, workload, faults, endMs, HEAL_MS);
+    return plan(seed, Profile.OWNERS, voters, 0, knobs, workload, faults, endMs);
   }
 
   /**
@@ -260,17 +259,8 @@ public final class PlanGenerator {
           // The node learns of its unconfirmed permits, and must not use them.
           default -> new Fault.Partition(atMs, silentMs, Fault.Cut.MUTE, target, 0);
         };
-    return new SimPlan(
-        SimPlan.FORMAT,
-        seed,
-        Profile.QUEUES,
-        voters,
-        0,
-        knobs,
-        workload,
-        List.of(fault),
-        atMs + MAX_OUTAGE_MS,
-        HEAL_MS);
+    return plan(
+        seed, Profile.QUEUES, voters, 0, knobs, workload, List.of(fault), atMs + MAX_OUTAGE_MS);
   }
 
   /** Returns random settings with leader leases, no message loss and little jitter. */
@@ -320,8 +310,7 @@ public final class PlanGenerator {
             .withRetentionMs(retentionMs)
             .withQueued(queued(seed, workflows, retentionMs));
     List<Fault> faults = faults(SimRandom.named(seed, "plan.faults"), kinds, voters, spares, knobs);
-    return new SimPlan(
-        SimPlan.FORMAT, seed, profile, voters, spares, knobs, workload, faults, FAULT_MS, HEAL_MS);
+    return plan(seed, profile, voters, spares, knobs, workload, faults, FAULT_MS);
   }
 
   /**
@@ -391,20 +380,7 @@ public final class PlanGenerator {
       case WORKFLOW, UPGRADE -> (int) random.between(4, 30);
       case DEPLOY -> (int) random.between(1, 4);
       case SWARM -> random.chance(SWARM_WORKFLOW_CHANCE) ? (int) random.between(2, 20) : 0;
-      case ELECTION,
-          PARTITION,
-          CRASH,
-          DISK,
-          MEMBERSHIP,
-          BOOTSTRAP,
-          OWNERS,
-          QUEUES,
-          OPERATIONS,
-          WAKEUPS,
-          REPAIRS,
-          SLOW,
-          SERVER ->
-          0;
+      default -> 0;
     };
   }
 
@@ -469,7 +445,7 @@ public final class PlanGenerator {
       faults.add(fault(random, kind, atMs, voters, spares, knobs));
       if (random.chance(scenarioChance)) {
         faults.addAll(
-            Scenarios.draw(random, atMs + random.between(0, 1_000), voters + spares, knobs));
+            new Scenarios(random, voters + spares, knobs).draw(atMs + random.between(0, 1_000)));
       }
       // Many bugs need two faults within one election.
       if (random.chance(0.25)) {

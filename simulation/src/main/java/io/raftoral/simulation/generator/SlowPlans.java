@@ -116,17 +116,7 @@ final class SlowPlans {
         new SimPlan.Workload(0, 0, 300 / nodes, 1, 0, 0, 90 * nodes, 0)
             .withOwners(owners)
             .withQuestions(1);
-    return new SimPlan(
-        SimPlan.FORMAT,
-        seed,
-        SimPlan.Profile.SLOW,
-        nodes,
-        0,
-        KNOBS,
-        workload,
-        faults,
-        endMs,
-        PlanGenerator.HEAL_MS);
+    return PlanGenerator.plan(seed, SimPlan.Profile.SLOW, nodes, 0, KNOBS, workload, faults, endMs);
   }
 
   private static Fault sickness(int kind, long atMs, Target node, long forMs, long ms) {

@@ -110,14 +110,9 @@ final class CompletionOperator {
             failure.at,
             json("by hand"),
             "operator");
-    for (int id = 1; id <= cluster.nodes(); id++) {
-      int node = id;
-      cluster.onNode(
-          node,
-          engine -> {
-            var _ = engine.requests().execute(request).thenRun(() -> onCompleted(node, failure));
-          });
-    }
+    cluster.onEachNode((node, engine) -> {
+      var _ = engine.requests().execute(request).thenRun(() -> onCompleted(node, failure));
+    });
   }
 
   private void onCompleted(int node, Failure failure) {

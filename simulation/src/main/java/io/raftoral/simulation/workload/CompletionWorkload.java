@@ -5,7 +5,6 @@ import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.workload.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.Completion;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RunDescription;
@@ -16,7 +15,6 @@ import io.raftoral.workflow.internal.wire.CompletionResponse;
 import io.raftoral.workflow.internal.wire.CompletionToken;
 import io.raftoral.workflow.internal.wire.Request;
 import java.nio.charset.StandardCharsets;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
@@ -81,10 +79,8 @@ final class CompletionWorkload {
   }
 
   private void poll() {
-    world.after(
+    world.later(
         random.exponential(POLL_NANOS),
-        World.NOBODY,
-        EventKind.CLIENT,
         () -> {
           if (!finished) {
             onAnyNode(this::inspect);
@@ -98,16 +94,7 @@ final class CompletionWorkload {
     if (run == null) {
       byte[] input = bytes("\"" + PROGRAM + "1\"");
       var _ =
-          engine
-              .requests()
-              .execute(
-                  new Request.Start(
-                      Program.TYPE,
-                      version.getAsInt(),
-                      ID,
-                      input,
-                      Request.Start.NO_TIMEOUT,
-                      Map.of()));
+          engine.requests().execute(new Request.Start(Program.TYPE, version.getAsInt(), ID, input));
     } else if (run.summary().status().ended()) {
       finished = true;
       if (run.summary().status() != RunStatus.COMPLETED) {
@@ -120,11 +107,7 @@ final class CompletionWorkload {
     } else {
       String json = run.variables().getOrDefault(TOKEN, "\"\"");
       if (json.length() > 2) {
-        world.after(
-            random.exponential(RESPONSE_NANOS),
-            World.NOBODY,
-            EventKind.CLIENT,
-            () -> respond(json));
+        world.later(random.exponential(RESPONSE_NANOS), () -> respond(json));
       }
     }
   }
@@ -150,7 +133,7 @@ final class CompletionWorkload {
   }
 
   private void onAnyNode(Consumer<WorkflowEngine> action) {
-    cluster.onNode(1 + random.nextInt(cluster.nodes()), action);
+    cluster.onAnyNode(random, action);
   }
 
   private static byte[] bytes(String text) {

@@ -7,7 +7,6 @@ import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunStatus;
@@ -111,7 +110,7 @@ final class DeploymentWorkload {
   }
 
   private void after(long nanos, Runnable action) {
-    world.after(nanos, World.NOBODY, EventKind.CLIENT, action);
+    world.later(nanos, action);
   }
 
   private List<Integer> nodesToRestart() {
@@ -300,7 +299,7 @@ final class DeploymentWorkload {
 
     void poll() {
       if (!ended) {
-        cluster.onNode(1 + random.nextInt(cluster.nodes()), this::advance);
+        cluster.onAnyNode(random, this::advance);
         after(random.exponential(POLL_NANOS), this::poll);
       }
     }

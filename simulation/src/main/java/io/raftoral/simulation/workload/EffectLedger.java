@@ -4,7 +4,6 @@ import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Verified;
@@ -392,10 +391,8 @@ final class EffectLedger {
     transferredTerms.add(term);
     List<Call> interrupted = running.stream().filter(call -> call.node() == node).toList();
     if (!interrupted.isEmpty()) {
-      world.after(
+      world.later(
           INTERRUPT_LATENCY_NANOS,
-          World.NOBODY,
-          EventKind.CLIENT,
           () -> {
             for (Call call : interrupted) {
               if (running.contains(call)

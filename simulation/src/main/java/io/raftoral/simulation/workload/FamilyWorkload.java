@@ -5,7 +5,6 @@ import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.workload.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.ChildWorkflow;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.ParentClosePolicy;
@@ -21,7 +20,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -157,13 +155,11 @@ final class FamilyWorkload {
   }
 
   private void poll() {
-    world.after(
+    world.later(
         random.exponential(POLL_NANOS),
-        World.NOBODY,
-        EventKind.CLIENT,
         () -> {
           if (!finished) {
-            cluster.onNode(1 + random.nextInt(cluster.nodes()), this::inspect);
+            cluster.onAnyNode(random, this::inspect);
             poll();
           }
         });
@@ -194,13 +190,7 @@ final class FamilyWorkload {
 
   private void startAndUpdate(WorkflowEngine engine, int client) {
     Request.Start start =
-        new Request.Start(
-            Program.TYPE,
-            version.getAsInt(),
-            ID,
-            bytes("\"" + PROGRAM + "parent\""),
-            Request.Start.NO_TIMEOUT,
-            Map.of());
+        new Request.Start(Program.TYPE, version.getAsInt(), ID, bytes("\"" + PROGRAM + "parent\""));
     var _ =
         engine
             .requests()

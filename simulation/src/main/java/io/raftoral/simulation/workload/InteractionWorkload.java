@@ -9,7 +9,6 @@ import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.workload.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowContext;
@@ -22,7 +21,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -112,13 +110,7 @@ final class InteractionWorkload {
     retry(
         done ->
             send(
-                new Request.Start(
-                    Program.TYPE,
-                    version.getAsInt(),
-                    ID,
-                    input,
-                    Request.Start.NO_TIMEOUT,
-                    Map.of()),
+                new Request.Start(Program.TYPE, version.getAsInt(), ID, input),
                 _ -> done.complete(0L)),
         _ -> IntStream.range(0, CLIENTS).forEach(client -> call(client, CALLS_PER_CLIENT)));
   }
@@ -194,8 +186,7 @@ final class InteractionWorkload {
           history.add(new Model.Operation<>(client, call, output, calledNanos, world.nowNanos()));
           // Clients resume together, so that messages queue up in the inbox.
           long pauseNanos = random.chance(0.2) ? BURST_NANOS - world.nowNanos() % BURST_NANOS : 1;
-          world.after(
-              pauseNanos, World.NOBODY, EventKind.CLIENT, () -> call(client, remainingCalls - 1));
+          world.later(pauseNanos, () -> call(client, remainingCalls - 1));
         });
   }
 
@@ -237,18 +228,13 @@ final class InteractionWorkload {
 
   /** Sends a command to all nodes, of which only the owner accepts it. */
   private void send(Request.Command command, Consumer<WorkflowEngine> accepted) {
-    for (int each = 1; each <= cluster.nodes(); each++) {
-      int node = each;
-      cluster.onNode(
-          node,
-          engine -> {
-            var _ =
-                engine
-                    .requests()
-                    .execute(command)
-                    .thenRun(() -> after(1, () -> cluster.onNode(node, accepted)));
-          });
-    }
+    cluster.onEachNode((node, engine) -> {
+      var _ =
+          engine
+              .requests()
+              .execute(command)
+              .thenRun(() -> after(1, () -> cluster.onNode(node, accepted)));
+    });
   }
 
   /** Repeats an attempt until one completes its future in time. */
@@ -256,10 +242,8 @@ final class InteractionWorkload {
     CompletableFuture<Long> done = new CompletableFuture<>();
     var _ = done.thenAccept(output -> after(1, () -> then.accept(output)));
     after(1, () -> attempt.accept(done));
-    world.after(
+    world.later(
         ATTEMPT_NANOS,
-        World.NOBODY,
-        EventKind.CLIENT,
         () -> {
           if (done.cancel(false)) {
             retry(attempt, then);
@@ -358,7 +342,7 @@ final class InteractionWorkload {
   }
 
   private void after(double meanNanos, Runnable action) {
-    world.after(1 + random.exponential(meanNanos), World.NOBODY, EventKind.CLIENT, action);
+    world.later(1 + random.exponential(meanNanos), action);
   }
 
   private static long parse(byte[] json) {

@@ -14,7 +14,6 @@ import io.raftoral.simulation.workflow.StateKey;
 import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.HistoryExporter;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.NodeListener;
@@ -175,7 +174,7 @@ public final class OperationsWorkload implements EngineWorkload {
   }
 
   private void later(long nanos, Runnable action) {
-    world.after(nanos, World.NOBODY, EventKind.CLIENT, action);
+    world.later(nanos, action);
   }
 
   private void poll() {
@@ -186,22 +185,17 @@ public final class OperationsWorkload implements EngineWorkload {
     if (pauses != null && hasNewestFormat) {
       pauses.poll();
     }
-    for (int id = 1; id <= cluster.nodes(); id++) {
-      int node = id;
-      cluster.onNode(
-          node,
-          engine -> {
-            if (!hasNewestFormat) {
-              announce(node, engine);
-            }
-            if (hasNewestFormat && pendingCleanup != null) {
-              inspect(node, engine);
-            }
-            if (cleaningUp && pendingCleanup != null && engine.status().active()) {
-              pendingCleanup = cleanUp(engine);
-            }
-          });
-    }
+    cluster.onEachNode((node, engine) -> {
+      if (!hasNewestFormat) {
+        announce(node, engine);
+      }
+      if (hasNewestFormat && pendingCleanup != null) {
+        inspect(node, engine);
+      }
+      if (cleaningUp && pendingCleanup != null && engine.status().active()) {
+        pendingCleanup = cleanUp(engine);
+      }
+    });
     later(POLL_NANOS, this::poll);
   }
 
@@ -264,20 +258,15 @@ public final class OperationsWorkload implements EngineWorkload {
 
   /** Sends a request to every node that considers itself responsible, including outdated ones. */
   private void send(Request.Command request) {
-    for (int id = 1; id <= cluster.nodes(); id++) {
-      int node = id;
-      cluster.onNode(
-          node,
-          engine -> {
-            EngineRequests target = engine.requests();
-            if (target.isForOwner(request)
-                ? engine.ownership().owns(target.ownerSlot(request))
-                : engine.status().active()
-                    || request instanceof Request.Announce && engine.leadership().role().leads()) {
-              responses.execute(node, engine, request);
-            }
-          });
-    }
+    cluster.onEachNode((node, engine) -> {
+      EngineRequests target = engine.requests();
+      if (target.isForOwner(request)
+          ? engine.ownership().owns(target.ownerSlot(request))
+          : engine.status().active()
+              || request instanceof Request.Announce && engine.leadership().role().leads()) {
+        responses.execute(node, engine, request);
+      }
+    });
   }
 
   private String nextId() {
@@ -409,23 +398,18 @@ public final class OperationsWorkload implements EngineWorkload {
   @Override
   public void audit() {
     EngineAudit audit = new EngineAudit(cluster, Map.of());
-    for (int id = 1; id <= cluster.nodes(); id++) {
-      int node = id;
-      cluster.onNode(
-          node,
-          engine -> {
-            audit.look(node, engine);
-            List<StateKey> left = cluster.keysOfWork(node);
-            if (runs.stored().isEmpty()
-                && (left.stream().anyMatch(StateKey::isOfRun) || engine.status().awakeRuns() > 0)) {
-              cluster.violated(
-                  Invariant.I5_SAME_STATE,
-                  node,
-                  "deleted runs to leave nothing behind",
-                  left + ", " + engine.status());
-            }
-          });
-    }
+    cluster.onEachNode((node, engine) -> {
+      audit.look(node, engine);
+      List<StateKey> left = cluster.keysOfWork(node);
+      if (runs.stored().isEmpty()
+          && (left.stream().anyMatch(StateKey::isOfRun) || engine.status().awakeRuns() > 0)) {
+        cluster.violated(
+            Invariant.I5_SAME_STATE,
+            node,
+            "deleted runs to leave nothing behind",
+            left + ", " + engine.status());
+      }
+    });
   }
 
   @Override

@@ -131,10 +131,8 @@ final class PoisonEffects {
    */
   void quarantined(int node, String workflowId) {
     marks.hit(Mark.RUN_QUARANTINED);
-    world.after(
+    world.later(
         random.between(1, 4 * cluster.electionTimeoutMs()) * NANOS_PER_MS,
-        World.NOBODY,
-        EventKind.CLIENT,
         () -> {
           fixed = true;
           cluster.onNode(node, engine -> release(node, engine, workflowId));

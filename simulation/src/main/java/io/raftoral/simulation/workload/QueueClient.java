@@ -10,7 +10,6 @@ import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.workload.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.QueueEntry;
@@ -102,10 +101,8 @@ final class QueueClient implements QueueWorkload {
 
   void start(long withinNanos) {
     QueueLimits effectLimits = QueueLimits.atMost(permits).withRunningPerKey(1);
-    world.after(
+    world.later(
         random.between(0, withinNanos),
-        World.NOBODY,
-        EventKind.CLIENT,
         () ->
             requests.put(
                 EFFECT_QUEUE,
@@ -298,10 +295,8 @@ final class QueueClient implements QueueWorkload {
             change(Kind.RESUME, () -> {});
           }
         });
-    world.after(
+    world.later(
         QueueRequests.ATTEMPT_NANOS,
-        World.NOBODY,
-        EventKind.CLIENT,
         () -> {
           if (!finished) {
             poll();

@@ -7,7 +7,6 @@ import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.workload.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
@@ -110,8 +109,8 @@ final class QueueRequests {
 
   /** Sends an additional request once, and ignores its response. */
   void sendOnce(Request.Command request) {
-    cluster.onNode(
-        1 + random.nextInt(cluster.nodes()),
+    cluster.onAnyNode(
+        random,
         engine -> {
           var _ = engine.requests().execute(request);
         });
@@ -122,10 +121,8 @@ final class QueueRequests {
       Request.Command request, BiConsumer<@Nullable Answer, Integer> done) {
     int thisAttempt = ++attempt;
     int node = 1 + random.nextInt(cluster.nodes());
-    world.after(
+    world.later(
         ATTEMPT_NANOS,
-        World.NOBODY,
-        EventKind.CLIENT,
         () -> {
           if (thisAttempt == attempt) {
             sendWithRetries(request, done);
@@ -170,6 +167,6 @@ final class QueueRequests {
   }
 
   void later(double meanNanos, Runnable action) {
-    world.after(random.exponential(meanNanos), World.NOBODY, EventKind.CLIENT, action);
+    world.later(random.exponential(meanNanos), action);
   }
 }

@@ -322,7 +322,7 @@ public final class RandomWorkflows implements EngineWorkload {
       MixedQueueClient client = new MixedQueueClient(shared, count, observer);
       queue = client;
       // Wait for the nodes to start.
-      world.after(ANNOUNCEMENT_POLL_NANOS, World.NOBODY, EventKind.CLIENT, client::start);
+      world.later(ANNOUNCEMENT_POLL_NANOS, client::start);
     } else {
       QueueClient client =
           new QueueClient(
@@ -340,11 +340,7 @@ public final class RandomWorkflows implements EngineWorkload {
     if (upgrade.isKnown()) {
       client.start(EARLY_NANOS);
     } else {
-      world.after(
-          ANNOUNCEMENT_POLL_NANOS,
-          World.NOBODY,
-          EventKind.CLIENT,
-          () -> startWhenTypesAnnounced(client));
+      world.later(ANNOUNCEMENT_POLL_NANOS, () -> startWhenTypesAnnounced(client));
     }
   }
 
@@ -432,10 +428,8 @@ public final class RandomWorkflows implements EngineWorkload {
   /** Describes an overdue format upgrade, or returns null. */
   private @Nullable String describeOverdueFormat() {
     boolean[] overdue = {false};
-    for (int node = 1; node <= cluster.nodes(); node++) {
-      cluster.onNode(
-          node, engine -> overdue[0] |= engine.status().active() && upgrade.isOverdue(engine));
-    }
+    cluster.onEachNode(
+        (_, engine) -> overdue[0] |= engine.status().active() && upgrade.isOverdue(engine));
     return overdue[0] ? "all nodes know a newer format than the group has" : null;
   }
 
@@ -453,14 +447,10 @@ public final class RandomWorkflows implements EngineWorkload {
   /** Describes the finished runs that the leader has yet to delete, or returns null. */
   private @Nullable String describeUndeletedRuns() {
     long[] runs = {-1};
-    for (int node = 1; node <= cluster.nodes(); node++) {
-      cluster.onNode(
-          node,
-          engine -> {
-            EngineStatus status = engine.status();
-            runs[0] = status.active() ? status.openRuns() + status.endedRuns() : runs[0];
-          });
-    }
+    cluster.onEachNode((_, engine) -> {
+      EngineStatus status = engine.status();
+      runs[0] = status.active() ? status.openRuns() + status.endedRuns() : runs[0];
+    });
     return runs[0] == 0 ? null : runs[0] + " runs are still open, or have not been deleted";
   }
 
@@ -475,32 +465,25 @@ public final class RandomWorkflows implements EngineWorkload {
     }
     // Audit only the nodes at the highest index. Spare and removed nodes are empty or stale.
     long[] newest = new long[1];
-    for (int node = 1; node <= cluster.nodes(); node++) {
-      cluster.onNode(
-          node, engine -> newest[0] = Math.max(newest[0], engine.status().appliedIndex()));
-    }
+    cluster.onEachNode(
+        (_, engine) -> newest[0] = Math.max(newest[0], engine.status().appliedIndex()));
     EngineAudit audit = new EngineAudit(cluster, ends);
-    for (int id = 1; id <= cluster.nodes(); id++) {
-      int node = id;
-      cluster.onNode(
-          node,
-          engine -> {
-            if (engine.status().appliedIndex() == newest[0]) {
-              audit.look(node, engine);
-              if (tasks != null) {
-                tasks.audit(node, engine);
-              }
-              List<StateKey> leftovers = leftoverKeys(node);
-              if (!leftovers.isEmpty()) {
-                cluster.violated(
-                    Invariant.I5_SAME_STATE,
-                    node,
-                    "nothing to be left of runs and schedules that were removed",
-                    leftovers.size() + " records, the first at " + leftovers.getFirst());
-              }
-            }
-          });
-    }
+    cluster.onEachNode((node, engine) -> {
+      if (engine.status().appliedIndex() == newest[0]) {
+        audit.look(node, engine);
+        if (tasks != null) {
+          tasks.audit(node, engine);
+        }
+        List<StateKey> leftovers = leftoverKeys(node);
+        if (!leftovers.isEmpty()) {
+          cluster.violated(
+              Invariant.I5_SAME_STATE,
+              node,
+              "nothing to be left of runs and schedules that were removed",
+              leftovers.size() + " records, the first at " + leftovers.getFirst());
+        }
+      }
+    });
   }
 
   /** Returns the keys that a node has left behind for deleted schedules and runs. */

@@ -237,10 +237,8 @@ final class RollingUpgrade {
    * is outdated.
    */
   void announce(int node) {
-    world.after(
+    world.later(
         random.exponential(upToDateNodes.contains(node) ? CHECK_NANOS : RETRY_NANOS),
-        World.NOBODY,
-        EventKind.CLIENT,
         () -> {
           cluster.onNode(node, engine -> poll(node, engine));
           announce(node);
@@ -261,8 +259,8 @@ final class RollingUpgrade {
     }
     upToDateNodes.remove(node);
     String request = "announcement-" + ++requests;
-    cluster.onNode(
-        1 + random.nextInt(cluster.nodes()),
+    cluster.onAnyNode(
+        random,
         receiver -> {
           var _ =
               receiver

@@ -7,7 +7,6 @@ import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.workload.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.ScheduleTiming;
@@ -95,10 +94,8 @@ final class ScheduleClient {
   }
 
   void start(long withinNanos) {
-    world.after(
+    world.later(
         random.between(0, withinNanos),
-        World.NOBODY,
-        EventKind.CLIENT,
         () -> {
           if (!healed) {
             begun = true;
@@ -112,8 +109,7 @@ final class ScheduleClient {
     healed = true;
     attempt++;
     if (begun && !verified) {
-      world.after(
-          SETTLING_NANOS, World.NOBODY, EventKind.CLIENT, () -> create(this::pauseAndWatch));
+      world.later(SETTLING_NANOS, () -> create(this::pauseAndWatch));
     }
   }
 
@@ -131,17 +127,15 @@ final class ScheduleClient {
   private void sendWithRetries(
       Function<WorkflowEngine, CompletableFuture<Answer>> request, Consumer<WorkflowEngine> done) {
     int thisAttempt = ++attempt;
-    world.after(
+    world.later(
         ATTEMPT_NANOS,
-        World.NOBODY,
-        EventKind.CLIENT,
         () -> {
           if (thisAttempt == attempt) {
             sendWithRetries(request, done);
           }
         });
-    cluster.onNode(
-        1 + random.nextInt(cluster.nodes()),
+    cluster.onAnyNode(
+        random,
         engine -> {
           var _ =
               request
@@ -168,7 +162,7 @@ final class ScheduleClient {
   }
 
   private void later(long nanos, Runnable action) {
-    world.after(random.exponential((double) nanos), World.NOBODY, EventKind.CLIENT, action);
+    world.later(random.exponential((double) nanos), action);
   }
 
   /** Creates the schedule, unless it exists. */
@@ -249,39 +243,28 @@ final class ScheduleClient {
         0,
         paused -> {
           long processedAtPause = processedDueTimes(storedSchedule(paused));
-          world.after(
+          world.later(
               2 * periodMs * 1_000_000,
-              World.NOBODY,
-              EventKind.CLIENT,
               () -> {
-                for (int id = 1; id <= cluster.nodes(); id++) {
-                  int node = id;
-                  cluster.onNode(
-                      node,
-                      engine -> {
-                        Schedule currentSchedule = engine.views().schedule(schedule.id());
-                        if (currentSchedule != null
-                            && currentSchedule.progress().paused()
-                            && processedDueTimes(currentSchedule) > processedAtPause) {
-                          cluster.violated(
-                              Invariant.I9_JOURNAL,
-                              node,
-                              "a paused schedule to process no due time",
-                              "" + currentSchedule.progress());
-                        }
-                      });
-                }
+                cluster.onEachNode((node, engine) -> {
+                  Schedule currentSchedule = engine.views().schedule(schedule.id());
+                  if (currentSchedule != null
+                      && currentSchedule.progress().paused()
+                      && processedDueTimes(currentSchedule) > processedAtPause) {
+                    cluster.violated(
+                        Invariant.I9_JOURNAL,
+                        node,
+                        "a paused schedule to process no due time",
+                        "" + currentSchedule.progress());
+                  }
+                });
                 change(
                     Kind.RESUME,
                     0,
                     0,
                     engine -> {
                       watchedFromMs = storedSchedule(engine).progress().nextMs();
-                      world.after(
-                          WATCHED_PERIODS * periodMs * 1_000_000,
-                          World.NOBODY,
-                          EventKind.CLIENT,
-                          this::delete);
+                      world.later(WATCHED_PERIODS * periodMs * 1_000_000, this::delete);
                     });
               });
         });
@@ -326,10 +309,8 @@ final class ScheduleClient {
             }
           }
         });
-    world.after(
+    world.later(
         ATTEMPT_NANOS,
-        World.NOBODY,
-        EventKind.CLIENT,
         () -> {
           if (!verified) {
             poll();

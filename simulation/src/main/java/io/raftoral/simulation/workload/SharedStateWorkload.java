@@ -6,7 +6,6 @@ import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.workload.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunStatus;
@@ -81,13 +80,11 @@ final class SharedStateWorkload {
   }
 
   private void pollAfter(long nanos) {
-    world.after(
+    world.later(
         nanos,
-        World.NOBODY,
-        EventKind.CLIENT,
         () -> {
           if (!finished && (started || !healed)) {
-            cluster.onNode(1 + random.nextInt(cluster.nodes()), this::poll);
+            cluster.onAnyNode(random, this::poll);
             pollAfter(random.exponential(POLL_NANOS));
           }
         });
@@ -98,11 +95,7 @@ final class SharedStateWorkload {
     if (run == null) {
       if (started || !healed) {
         started = true;
-        var _ =
-            engine
-                .requests()
-                .execute(
-                    new Request.Start(TYPE, 1, ID, json(seed), Request.Start.NO_TIMEOUT, Map.of()));
+        var _ = engine.requests().execute(new Request.Start(TYPE, 1, ID, json(seed)));
       }
     } else if (restarts && run.previous() == 0) {
       // The first position is a fork. The request is refused until that exists.

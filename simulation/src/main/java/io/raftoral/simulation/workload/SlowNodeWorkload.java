@@ -10,7 +10,6 @@ import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RetryPolicy;
@@ -99,7 +98,7 @@ public final class SlowNodeWorkload implements EngineWorkload {
   }
 
   private void later(long delayMs, Runnable action) {
-    world.after(delayMs * 1_000_000, World.NOBODY, EventKind.CLIENT, action);
+    world.later(delayMs * 1_000_000, action);
   }
 
   private long nowMs() {
@@ -130,10 +129,7 @@ public final class SlowNodeWorkload implements EngineWorkload {
     if (nowMs() >= plan.faultMs()) {
       return;
     }
-    for (int id = 1; id <= cluster.nodes(); id++) {
-      int node = id;
-      cluster.onNode(node, engine -> rules.check(node, engine, nowMs()));
-    }
+    cluster.onEachNode((node, engine) -> rules.check(node, engine, nowMs()));
     if (movesAreGraceful && reference.owners().owners().contains(Holder.NOBODY)) {
       cluster.violated(
           Invariant.TIMELY,
@@ -239,10 +235,7 @@ public final class SlowNodeWorkload implements EngineWorkload {
   @Override
   public void audit() {
     EngineAudit audit = new EngineAudit(cluster, Map.of());
-    for (int id = 1; id <= cluster.nodes(); id++) {
-      int node = id;
-      cluster.onNode(node, engine -> audit.look(node, engine));
-    }
+    cluster.onEachNode(audit::look);
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.raftoral.simulation.workload;
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.internal.engine.task.TaskBoard;
 import io.raftoral.workflow.internal.support.Futures;
@@ -131,10 +130,8 @@ final class TaskBoardCheck {
         missedWakeUps < MAX_MISSED_WAKE_UPS,
         "a waiting worker to be woken when there are tasks",
         poll.worker() + " is not");
-    world.after(
+    world.later(
         (missedWakeUps == 0 ? 5 : 1) * WAKE_UP_NANOS,
-        World.NOBODY,
-        EventKind.CLIENT,
         () ->
             cluster.onNode(
                 node,

@@ -9,7 +9,6 @@ import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.workload.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunDescription;
@@ -161,7 +160,7 @@ final class TaskWorkload implements SimWorker.Environment {
   }
 
   private void later(long delayNanos, Runnable action) {
-    world.after(delayNanos, World.NOBODY, EventKind.CLIENT, action);
+    world.later(delayNanos, action);
   }
 
   /** Ends the faults, and starts a worker that handles every task. */
@@ -177,7 +176,7 @@ final class TaskWorkload implements SimWorker.Environment {
 
   private void poll(String id) {
     if (open.containsKey(id)) {
-      cluster.onNode(1 + random.nextInt(cluster.nodes()), engine -> inspect(engine, id));
+      cluster.onAnyNode(random, engine -> inspect(engine, id));
       later(random.exponential(POLL_NANOS), () -> poll(id));
     }
   }

@@ -14,7 +14,6 @@ import io.raftoral.simulation.workload.WaitingWorkflow.Trigger;
 import io.raftoral.simulation.workload.WaitingWorkflow.Wait;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.RunProblem;
@@ -94,7 +93,7 @@ public final class WakeupWorkload implements EngineWorkload {
   }
 
   private void later(long delayMs, Runnable action) {
-    world.after(delayMs * 1_000_000, World.NOBODY, EventKind.CLIENT, action);
+    world.later(delayMs * 1_000_000, action);
   }
 
   /** Starts a run, triggers its event and checks its end. It repeats only unapplied requests. */
@@ -207,10 +206,7 @@ public final class WakeupWorkload implements EngineWorkload {
   @Override
   public void audit() {
     EngineAudit audit = new EngineAudit(cluster, Map.of());
-    for (int id = 1; id <= cluster.nodes(); id++) {
-      int node = id;
-      cluster.onNode(node, engine -> audit.look(node, engine));
-    }
+    cluster.onEachNode(audit::look);
   }
 
   @Override

@@ -10,7 +10,6 @@ import io.raftoral.simulation.workload.ProgramCheck.Sent;
 import io.raftoral.simulation.workload.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.RunDescription;
@@ -145,10 +144,8 @@ final class WorkflowClient {
   }
 
   void start(long withinNanos) {
-    world.after(
+    world.later(
         random.between(0, withinNanos),
-        World.NOBODY,
-        EventKind.CLIENT,
         () -> {
           if (!healed && !begun) {
             begin();
@@ -230,10 +227,8 @@ final class WorkflowClient {
   private void sendNext() {
     int attemptNumber = ++attempt;
     int node = 1 + random.nextInt(cluster.nodes());
-    world.after(
+    world.later(
         ATTEMPT_NANOS,
-        World.NOBODY,
-        EventKind.CLIENT,
         () -> {
           if (attemptNumber == attempt) {
             sendNext();
@@ -314,10 +309,8 @@ final class WorkflowClient {
 
   /** Schedules a restart of a running workflow from its beginning. */
   private void restartSoon(Answer.Started run) {
-    world.after(
+    world.later(
         random.exponential(RETRY_NANOS),
-        World.NOBODY,
-        EventKind.CLIENT,
         () -> {
           if (ended == null && !healed && !generations.origin().exists()) {
             generations.restart(run.run(), 0);
@@ -411,7 +404,7 @@ final class WorkflowClient {
 
   /** Runs an action after the latency of a response. */
   private void later(Runnable action) {
-    world.after(100_000 + random.exponential(300_000), World.NOBODY, EventKind.CLIENT, action);
+    world.later(100_000 + random.exponential(300_000), action);
   }
 
   private void next(int attemptNumber) {
@@ -420,9 +413,9 @@ final class WorkflowClient {
     }
     attempt++;
     if (ended == null || startingAgain) {
-      world.after(random.exponential(RETRY_NANOS), World.NOBODY, EventKind.CLIENT, this::sendNext);
+      world.later(random.exponential(RETRY_NANOS), this::sendNext);
     } else if (!healed && repeats++ < MAX_REPEATS) {
-      world.after(random.exponential(REPEAT_NANOS), World.NOBODY, EventKind.CLIENT, this::sendNext);
+      world.later(random.exponential(REPEAT_NANOS), this::sendNext);
     }
   }
 

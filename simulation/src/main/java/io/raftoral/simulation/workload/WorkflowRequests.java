@@ -7,7 +7,6 @@ import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.workload.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.internal.engine.WorkflowEngine;
@@ -128,7 +127,7 @@ final class WorkflowRequests {
   }
 
   private void later(double meanNanos, Runnable action) {
-    world.after(random.exponential(meanNanos), World.NOBODY, EventKind.CLIENT, action);
+    world.later(random.exponential(meanNanos), action);
   }
 
   /** Cancels or terminates the workflow now. */
@@ -173,10 +172,8 @@ final class WorkflowRequests {
       return;
     }
     int thisAttempt = ++attempt;
-    world.after(
+    world.later(
         ATTEMPT_NANOS,
-        World.NOBODY,
-        EventKind.CLIENT,
         () -> {
           if (thisAttempt == attempt) {
             // An update may wait for a branch that waits for the next signal.

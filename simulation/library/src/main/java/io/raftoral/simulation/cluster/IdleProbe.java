@@ -9,7 +9,6 @@ import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.simulation.linearizability.Register;
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -170,7 +169,7 @@ final class IdleProbe {
   }
 
   private void afterLatencyBound(Runnable action) {
-    world.after(cluster.health().latencyBoundNanos(), World.NOBODY, EventKind.CLIENT, action);
+    world.later(cluster.health().latencyBoundNanos(), action);
   }
 
   private void forEachReplica(Consumer<SimGroup> action) {

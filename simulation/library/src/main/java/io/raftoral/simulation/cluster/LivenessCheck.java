@@ -10,7 +10,6 @@ import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.simulation.plan.Fault;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -315,10 +314,8 @@ public final class LivenessCheck {
 
   /** Polls a probe, and retries it after {@code pollsLeft} unsuccessful polls. */
   private void watch(LivenessProbe current, int pollsLeft) {
-    world.after(
+    world.later(
         timeoutNanos() / 5,
-        World.NOBODY,
-        EventKind.CLIENT,
         () -> {
           if (pollsLeft == 0
               && current.once()

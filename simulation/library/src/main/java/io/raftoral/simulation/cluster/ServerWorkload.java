@@ -191,10 +191,8 @@ final class ServerWorkload {
 
   private void awaitChange(CompletableFuture<?> result, @Nullable SimServerReplica server) {
     cluster.health().disturb(0);
-    world.after(
+    world.later(
         20_000_000,
-        World.NOBODY,
-        EventKind.CLIENT,
         () -> {
           if (!result.isDone() && server != null && server.isAlive()) {
             awaitChange(result, server);

@@ -92,7 +92,7 @@ final class SimClient {
   }
 
   private void beginAfter(long nanos) {
-    nextOperationEvent = world.after(nanos, World.NOBODY, EventKind.CLIENT, this::begin);
+    nextOperationEvent = world.later(nanos, this::begin);
   }
 
   private void begin() {
@@ -142,12 +142,7 @@ final class SimClient {
     }
     int thisAttempt = ++attempt;
     int node = target;
-    timeout =
-        world.after(
-            ATTEMPT_NANOS,
-            World.NOBODY,
-            EventKind.CLIENT,
-            () -> retry(thisAttempt, Mark.REQUEST_TIMED_OUT));
+    timeout = world.later(ATTEMPT_NANOS, () -> retry(thisAttempt, Mark.REQUEST_TIMED_OUT));
     long delay = latency();
     // Created now, because the client may have started another operation when the request arrives.
     Attempt answer = new Attempt(thisAttempt);
@@ -213,25 +208,19 @@ final class SimClient {
 
     @Override
     public void done(Output output, long position) {
-      world.after(latency(), World.NOBODY, EventKind.CLIENT, () -> accept(output, position));
+      world.later(latency(), () -> accept(output, position));
     }
 
     @Override
     public void refused(int leader, Mark why) {
-      world.after(
+      world.later(
           latency(),
-          World.NOBODY,
-          EventKind.CLIENT,
           () -> {
             if (thisAttempt == attempt && call != null) {
               cluster.marks().hit(why);
               cancelTimeout();
               target = leader > 0 ? leader : anyNode();
-              world.after(
-                  random.exponential(RETRY_NANOS),
-                  World.NOBODY,
-                  EventKind.CLIENT,
-                  SimClient.this::retryAfterRefusal);
+              world.later(random.exponential(RETRY_NANOS), SimClient.this::retryAfterRefusal);
             }
           });
     }

@@ -1,7 +1,6 @@
 package io.raftoral.simulation.workflow;
 
 import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.internal.engine.runtime.EngineRuntime.EngineThread;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -95,7 +94,7 @@ public final class ExternalCalls {
       lastInterruptedDueMs = Math.max(lastInterruptedDueMs, dueMs);
     }
     // Without an event of its own, a short call would last until the next Raft tick.
-    world.after(TimeUnit.MILLISECONDS.toNanos(latencyMs), World.NOBODY, EventKind.CLIENT, () -> {});
+    world.later(TimeUnit.MILLISECONDS.toNanos(latencyMs), () -> {});
     while (!request.isDone()) {
       runtime.park();
       if (Thread.interrupted()) {

@@ -247,8 +247,7 @@ public final class SimWorker implements WorkerRuntime {
     if (request instanceof Request.AwaitTasks && !boardResponse.isDone()) {
       Runnable expire =
           () -> environment.onNode(node, _ -> boardResponse.complete(new Answer.StillRunning()));
-      World.Event deadline =
-          world.after(timeoutMs * NANOS_PER_MS * 9 / 10, World.NOBODY, EventKind.CLIENT, expire);
+      World.Event deadline = world.later(timeoutMs * NANOS_PER_MS * 9 / 10, expire);
       Futures.whenEnded(boardResponse, deadline::cancel);
     }
     Futures.whenDone(

@@ -1,12 +1,15 @@
 package io.raftoral.simulation.workflow;
 
 import io.raftoral.simulation.check.Invariant;
+import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.workflow.internal.engine.WorkflowEngine;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Request;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /** The view of a simulated cluster that workflow workloads and their checks use. */
 public interface WorkflowCluster {
@@ -18,6 +21,17 @@ public interface WorkflowCluster {
    * down.
    */
   void onNode(int node, Consumer<WorkflowEngine> action);
+
+  /** Like {@link #onNode}, on a random node. */
+  default void onAnyNode(SimRandom random, Consumer<WorkflowEngine> action) {
+    onNode(1 + random.nextInt(nodes()), action);
+  }
+
+  /** Like {@link #onNode}, on every node. The action also receives the node's number. */
+  default void onEachNode(BiConsumer<Integer, WorkflowEngine> action) {
+    IntStream.rangeClosed(1, nodes())
+        .forEach(node -> onNode(node, engine -> action.accept(node, engine)));
+  }
 
   /** Passes a request to a node's production request server. Call this inside {@link #onNode}. */
   CompletableFuture<Answer> serve(int node, Request request, long timeoutMs);

@@ -89,6 +89,11 @@ public final class World {
     return at(nowNanos + Math.max(0, delayNanos), owner, kind, action);
   }
 
+  /** Schedules a client's event, which happens on no node. */
+  public Event later(long delayNanos, Runnable action) {
+    return after(delayNanos, NOBODY, EventKind.CLIENT, action);
+  }
+
   /** Schedules an event at a time that is not in the past. */
   public Event at(long timeNanos, int owner, EventKind kind, Runnable action) {
     return add(timeNanos, tieBreakers.nextLong(), owner, kind, action);
