@@ -220,50 +220,30 @@ public record RaftConfig(
   }
 
   private RaftConfig with(Consumer<Draft> change) {
-    Draft draft = new Draft(this);
+    Draft draft = new Draft();
     change.accept(draft);
     return draft.toConfig();
   }
 
   /** A mutable copy, used to derive a configuration with changed settings. */
-  private static final class Draft {
-    long node;
-    int electionTicks;
-    int heartbeatTicks;
-    long appliedIndex;
-    long maxSizePerMessageBytes;
-    long maxCommittedSizePerReadyBytes;
-    long maxUncommittedSizeBytes;
-    int maxInFlightMessages;
-    long maxInFlightBytes;
-    boolean preVote;
-    boolean checkQuorum;
-    boolean leaderLease;
-    ReadMode readMode;
-    boolean forwardProposals;
-    boolean stepDownOnRemoval;
-    boolean validateConfChanges;
-    boolean asyncStorage;
-
-    Draft(RaftConfig from) {
-      node = from.node;
-      electionTicks = from.electionTicks;
-      heartbeatTicks = from.heartbeatTicks;
-      appliedIndex = from.appliedIndex;
-      maxSizePerMessageBytes = from.maxSizePerMessageBytes;
-      maxCommittedSizePerReadyBytes = from.maxCommittedSizePerReadyBytes;
-      maxUncommittedSizeBytes = from.maxUncommittedSizeBytes;
-      maxInFlightMessages = from.maxInFlightMessages;
-      maxInFlightBytes = from.maxInFlightBytes;
-      preVote = from.preVote;
-      checkQuorum = from.checkQuorum;
-      leaderLease = from.leaderLease;
-      readMode = from.readMode;
-      forwardProposals = from.forwardProposals;
-      stepDownOnRemoval = from.stepDownOnRemoval;
-      validateConfChanges = from.validateConfChanges;
-      asyncStorage = from.asyncStorage;
-    }
+  private final class Draft {
+    long node = RaftConfig.this.node;
+    int electionTicks = RaftConfig.this.electionTicks;
+    int heartbeatTicks = RaftConfig.this.heartbeatTicks;
+    long appliedIndex = RaftConfig.this.appliedIndex;
+    long maxSizePerMessageBytes = RaftConfig.this.maxSizePerMessageBytes;
+    long maxCommittedSizePerReadyBytes = RaftConfig.this.maxCommittedSizePerReadyBytes;
+    long maxUncommittedSizeBytes = RaftConfig.this.maxUncommittedSizeBytes;
+    int maxInFlightMessages = RaftConfig.this.maxInFlightMessages;
+    long maxInFlightBytes = RaftConfig.this.maxInFlightBytes;
+    boolean preVote = RaftConfig.this.preVote;
+    boolean checkQuorum = RaftConfig.this.checkQuorum;
+    boolean leaderLease = RaftConfig.this.leaderLease;
+    ReadMode readMode = RaftConfig.this.readMode;
+    boolean forwardProposals = RaftConfig.this.forwardProposals;
+    boolean stepDownOnRemoval = RaftConfig.this.stepDownOnRemoval;
+    boolean validateConfChanges = RaftConfig.this.validateConfChanges;
+    boolean asyncStorage = RaftConfig.this.asyncStorage;
 
     RaftConfig toConfig() {
       return new RaftConfig(

@@ -79,51 +79,26 @@ public record TransportConfig(
 
   /** Returns a copy with the given security setting. */
   public TransportConfig withSecurity(Security newSecurity) {
-    return new TransportConfig(
-        cluster,
-        node,
-        nodeId,
-        incarnation,
-        listenHost,
-        listenPort,
-        peers,
-        newSecurity,
-        limits,
-        origin);
+    return with(incarnation, newSecurity, limits, origin);
   }
 
   /** Returns a copy with the given origin: the backup that the cluster was restored from. */
   public TransportConfig withOrigin(String newOrigin) {
-    return new TransportConfig(
-        cluster,
-        node,
-        nodeId,
-        incarnation,
-        listenHost,
-        listenPort,
-        peers,
-        security,
-        limits,
-        newOrigin);
+    return with(incarnation, security, limits, newOrigin);
   }
 
   /** Returns a copy with the given process generation. */
   public TransportConfig withIncarnation(long newIncarnation) {
-    return new TransportConfig(
-        cluster,
-        node,
-        nodeId,
-        newIncarnation,
-        listenHost,
-        listenPort,
-        peers,
-        security,
-        limits,
-        origin);
+    return with(newIncarnation, security, limits, origin);
   }
 
   /** Returns a copy with the given limits. */
   public TransportConfig withLimits(TransportLimits newLimits) {
+    return with(incarnation, security, newLimits, origin);
+  }
+
+  private TransportConfig with(
+      long incarnation, Security security, TransportLimits limits, String origin) {
     return new TransportConfig(
         cluster,
         node,
@@ -133,7 +108,7 @@ public record TransportConfig(
         listenPort,
         peers,
         security,
-        newLimits,
+        limits,
         origin);
   }
 
