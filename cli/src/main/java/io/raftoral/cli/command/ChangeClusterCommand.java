@@ -5,20 +5,14 @@ import io.raftoral.proto.v1.ServerProto.Admin;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.internal.spi.HostPort;
 import io.raftoral.workflow.internal.spi.Names;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The {@code cluster} subcommands that change members, accept builds and manage exporters. */
-abstract class ChangeClusterCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
-
+abstract class ChangeClusterCommand extends ClientCommand {
   private ChangeClusterCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Command(
@@ -26,8 +20,7 @@ abstract class ChangeClusterCommand implements Callable<Integer> {
       description = {
         "Add a node. Then start it with node --join instead of --peers; it catches up and becomes a voter.",
         "To replace a failed node, add the new node first, and remove the failed one when the new node is a voter."
-      },
-      mixinStandardHelpOptions = true)
+      })
   static final class Add extends ChangeClusterCommand {
     @Parameters(
         index = "0",
@@ -70,8 +63,7 @@ abstract class ChangeClusterCommand implements Callable<Integer> {
       description = {
         "Change a member's address, before or after it is restarted there.",
         "Needs a quorum; without one, restart the nodes with --addresses."
-      },
-      mixinStandardHelpOptions = true)
+      })
   static final class Move extends ChangeClusterCommand {
     @Parameters(
         index = "0",
@@ -98,8 +90,7 @@ abstract class ChangeClusterCommand implements Callable<Integer> {
 
   @Command(
       name = "promote",
-      description = "Promote a learner to voter. Waits until it has caught up.",
-      mixinStandardHelpOptions = true)
+      description = "Promote a learner to voter. Waits until it has caught up.")
   static final class Promote extends ChangeClusterCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The node's name.")
     private String node = "";
@@ -126,8 +117,7 @@ abstract class ChangeClusterCommand implements Callable<Integer> {
       description = {
         "Permanently remove a node, whether or not it is running. Stop it afterwards; its data cannot be reused.",
         "Rejected if the remaining nodes could not form a quorum."
-      },
-      mixinStandardHelpOptions = true)
+      })
   static final class Remove extends ChangeClusterCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The node's name.")
     private String node = "";
@@ -154,8 +144,7 @@ abstract class ChangeClusterCommand implements Callable<Integer> {
       description = {
         "Move workflows and leadership away from a node until cluster undrain, also across restarts.",
         "The node keeps voting and serving requests, and keeps the work that no other node can take."
-      },
-      mixinStandardHelpOptions = true)
+      })
   static final class Drain extends ChangeClusterCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The node's name.")
     private String node = "";
@@ -171,10 +160,7 @@ abstract class ChangeClusterCommand implements Callable<Integer> {
     }
   }
 
-  @Command(
-      name = "undrain",
-      description = "Let a drained node take work again.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "undrain", description = "Let a drained node take work again.")
   static final class Undrain extends ChangeClusterCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The node's name.")
     private String node = "";
@@ -193,8 +179,7 @@ abstract class ChangeClusterCommand implements Callable<Integer> {
   @Command(
       name = "accept-change",
       description =
-          "Let open runs continue although a deployment has changed one step's arguments, one field's initial value or one enum's order.",
-      mixinStandardHelpOptions = true)
+          "Let open runs continue although a deployment has changed one step's arguments, one field's initial value or one enum's order.")
   static final class AcceptChange extends ChangeClusterCommand {
     @Parameters(index = "0", paramLabel = "TYPE", description = "The workflow type.")
     private String type = "";
@@ -221,8 +206,7 @@ abstract class ChangeClusterCommand implements Callable<Integer> {
       description = {
         "Let a node take work although its replay check has failed. Runs that it cannot replay will block.",
         "Other nodes with the same build follow while this node is running."
-      },
-      mixinStandardHelpOptions = true)
+      })
   static final class AcceptBuild extends ChangeClusterCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The node's name.")
     private String node = "";
@@ -240,8 +224,7 @@ abstract class ChangeClusterCommand implements Callable<Integer> {
 
   @Command(
       name = "detach-exporter",
-      description = "Stop an exporter. Retention then deletes runs that it has not exported.",
-      mixinStandardHelpOptions = true)
+      description = "Stop an exporter. Retention then deletes runs that it has not exported.")
   static final class DetachExporter extends ChangeClusterCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The exporter's name.")
     private String exporter = "";
@@ -257,10 +240,7 @@ abstract class ChangeClusterCommand implements Callable<Integer> {
     }
   }
 
-  @Command(
-      name = "attach-exporter",
-      description = "Resume a detached exporter.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "attach-exporter", description = "Resume a detached exporter.")
   static final class AttachExporter extends ChangeClusterCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The exporter's name.")
     private String exporter = "";
@@ -276,10 +256,7 @@ abstract class ChangeClusterCommand implements Callable<Integer> {
     }
   }
 
-  @Command(
-      name = "skip-export",
-      description = "Let an exporter continue without one finished run.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "skip-export", description = "Let an exporter continue without one finished run.")
   static final class SkipExport extends ChangeClusterCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The exporter's name.")
     private String exporter = "";

@@ -3,31 +3,26 @@ package io.raftoral.cli.command;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.Queues;
 import io.raftoral.workflow.RaftoralClient;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code queue pause}, {@code resume}, {@code drain} and {@code delete}. */
-abstract class ChangeQueueCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
+abstract class ChangeQueueCommand extends ClientCommand {
   @Mixin private final RevisionOption revision = new RevisionOption();
 
   @Parameters(index = "0", paramLabel = "NAME", description = "The queue's name.")
   private String name = "";
 
   private ChangeQueueCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Command(
       name = "pause",
       description =
           "Pause a queue: stop dispatching runs until it is resumed. Started runs continue, and new runs are"
-              + " still accepted.",
-      mixinStandardHelpOptions = true)
+              + " still accepted.")
   static final class Pause extends ChangeQueueCommand {
     Pause(Screen screen, ConnectionOptions client) {
       super(screen, client);
@@ -40,10 +35,7 @@ abstract class ChangeQueueCommand implements Callable<Integer> {
     }
   }
 
-  @Command(
-      name = "resume",
-      description = "Resume a paused or draining queue.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "resume", description = "Resume a paused or draining queue.")
   static final class Resume extends ChangeQueueCommand {
     Resume(Screen screen, ConnectionOptions client) {
       super(screen, client);
@@ -59,8 +51,7 @@ abstract class ChangeQueueCommand implements Callable<Integer> {
   @Command(
       name = "drain",
       description =
-          "Drain a queue: reject new runs until it is resumed. Queued runs still start as permits become available.",
-      mixinStandardHelpOptions = true)
+          "Drain a queue: reject new runs until it is resumed. Queued runs still start as permits become available.")
   static final class Drain extends ChangeQueueCommand {
     Drain(Screen screen, ConnectionOptions client) {
       super(screen, client);
@@ -75,8 +66,7 @@ abstract class ChangeQueueCommand implements Callable<Integer> {
 
   @Command(
       name = "delete",
-      description = "Delete a queue that has no queued runs. Started runs continue.",
-      mixinStandardHelpOptions = true)
+      description = "Delete a queue that has no queued runs. Started runs continue.")
   static final class Delete extends ChangeQueueCommand {
     Delete(Screen screen, ConnectionOptions client) {
       super(screen, client);

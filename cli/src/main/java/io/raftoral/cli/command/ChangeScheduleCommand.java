@@ -7,7 +7,6 @@ import io.raftoral.workflow.internal.client.ProtocolSchedules;
 import io.raftoral.workflow.internal.client.ScheduleStarts;
 import io.raftoral.workflow.internal.client.ScheduleStarts.Report;
 import java.time.Instant;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -15,10 +14,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code schedule pause}, {@code resume}, {@code trigger}, {@code backfill} and {@code delete}. */
-abstract class ChangeScheduleCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
-
+abstract class ChangeScheduleCommand extends ClientCommand {
   @Parameters(index = "0", paramLabel = "ID", description = "The schedule ID.")
   private String id = "";
 
@@ -27,14 +23,10 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
   Report report = new Report(null, "");
 
   private ChangeScheduleCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
-  @Command(
-      name = "pause",
-      description = "Pause a schedule: it starts no runs until it is resumed.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "pause", description = "Pause a schedule: it starts no runs until it is resumed.")
   static final class Pause extends ChangeScheduleCommand {
     Pause(Screen screen, ConnectionOptions client) {
       super(screen, client);
@@ -50,8 +42,7 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
   @Command(
       name = "resume",
       description =
-          "Resume a paused schedule. Occurrences missed while it was paused are skipped; see backfill.",
-      mixinStandardHelpOptions = true)
+          "Resume a paused schedule. Occurrences missed while it was paused are skipped; see backfill.")
   static final class Resume extends ChangeScheduleCommand {
     Resume(Screen screen, ConnectionOptions client) {
       super(screen, client);
@@ -69,8 +60,7 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
       description = {
         "Start an extra run now, even if the schedule is paused.",
         "If the previous run is still open, the new run waits for it, unless the schedule allows overlap."
-      },
-      mixinStandardHelpOptions = true)
+      })
   static final class Trigger extends ChangeScheduleCommand {
     @Mixin private final RequestIdOption requestId = new RequestIdOption();
 
@@ -91,8 +81,7 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
         "Start runs for past occurrences that have no run, at most 1000 per call.",
         "An occurrence whose run has expired or was deleted is executed again.",
         "The runs execute sequentially, unless the schedule allows overlap."
-      },
-      mixinStandardHelpOptions = true)
+      })
   static final class Backfill extends ChangeScheduleCommand {
     @Option(
         names = "--from",
@@ -136,8 +125,7 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
 
   @Command(
       name = "delete",
-      description = "Delete a schedule. Started runs continue; buffered runs are not started.",
-      mixinStandardHelpOptions = true)
+      description = "Delete a schedule. Started runs continue; buffered runs are not started.")
   static final class Delete extends ChangeScheduleCommand {
     Delete(Screen screen, ConnectionOptions client) {
       super(screen, client);

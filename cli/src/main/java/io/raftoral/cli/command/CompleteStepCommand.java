@@ -2,7 +2,6 @@ package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -14,12 +13,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Supply the result of a side effect or task that waits for a retry.",
       "Its code does not run again, so a transactions.once in it writes no rows."
-    },
-    mixinStandardHelpOptions = true)
-final class CompleteStepCommand implements Callable<Integer> {
-  private final Screen screen;
-
-  @Mixin private final ConnectionOptions client;
+    })
+final class CompleteStepCommand extends ClientCommand {
 
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
@@ -44,8 +39,7 @@ final class CompleteStepCommand implements Callable<Integer> {
   @Mixin private final TargetRunOptions run = new TargetRunOptions();
 
   CompleteStepCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

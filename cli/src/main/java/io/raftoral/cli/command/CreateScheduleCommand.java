@@ -14,7 +14,6 @@ import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -33,14 +32,10 @@ import tools.jackson.databind.node.ObjectNode;
     description = {
       "Create a schedule with --cron or --every. Creating an identical schedule again has no effect.",
       "Each occurrence starts one run, for example report@2027-01-31T05:00:00Z for the schedule report."
-    },
-    mixinStandardHelpOptions = true)
-final class CreateScheduleCommand implements Callable<Integer> {
+    })
+final class CreateScheduleCommand extends ClientCommand {
   private static final String DEFAULT_ZONE = "UTC";
   private static final int SHOWN_TIMES = 3;
-
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
 
   @Parameters(index = "0", paramLabel = "ID", description = "The schedule ID: any string.")
   private String id = "";
@@ -159,8 +154,7 @@ final class CreateScheduleCommand implements Callable<Integer> {
   }
 
   CreateScheduleCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

@@ -3,10 +3,8 @@ package io.raftoral.cli.command;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -16,12 +14,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Delete one finished run with its history. This cannot be undone.",
       "Other runs of the same ID are kept."
-    },
-    mixinStandardHelpOptions = true)
-final class DeleteRunCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
-
+    })
+final class DeleteRunCommand extends ClientCommand {
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
@@ -32,8 +26,7 @@ final class DeleteRunCommand implements Callable<Integer> {
   private @Nullable Long run;
 
   DeleteRunCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

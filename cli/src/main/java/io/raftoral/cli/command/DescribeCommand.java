@@ -18,7 +18,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -30,14 +29,11 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(
     name = "describe",
     description =
-        "Show a run: current activity, input, variables, progress and result. For its checkpoints, see history.",
-    mixinStandardHelpOptions = true)
-final class DescribeCommand implements Callable<Integer> {
+        "Show a run: current activity, input, variables, progress and result. For its checkpoints, see history.")
+final class DescribeCommand extends ClientCommand {
   /** How many branches are shown. */
   private static final int MAX_BRANCHES_SHOWN = 10;
 
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
   @Mixin private final RunSourceOptions source = new RunSourceOptions();
 
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
@@ -56,8 +52,7 @@ final class DescribeCommand implements Callable<Integer> {
   private boolean stack;
 
   DescribeCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

@@ -11,9 +11,7 @@ import io.raftoral.workflow.internal.base.Durations;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.node.ArrayNode;
@@ -22,12 +20,8 @@ import tools.jackson.databind.node.ObjectNode;
 /** The {@code queue describe} command. */
 @Command(
     name = "describe",
-    description = "Show a queue: its limits, queued runs and permit holders.",
-    mixinStandardHelpOptions = true)
-final class DescribeQueueCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
-
+    description = "Show a queue: its limits, queued runs and permit holders.")
+final class DescribeQueueCommand extends ClientCommand {
   @Parameters(index = "0", paramLabel = "NAME", description = "The queue's name.")
   private String name = "";
 
@@ -38,8 +32,7 @@ final class DescribeQueueCommand implements Callable<Integer> {
   private String after = "";
 
   DescribeQueueCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

@@ -12,10 +12,8 @@ import io.raftoral.workflow.internal.base.Durations;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.node.ArrayNode;
@@ -24,13 +22,9 @@ import tools.jackson.databind.node.ObjectNode;
 /** The {@code schedule describe} command. */
 @Command(
     name = "describe",
-    description = "Show a schedule: its workflow type, upcoming occurrences and recent runs.",
-    mixinStandardHelpOptions = true)
-final class DescribeScheduleCommand implements Callable<Integer> {
+    description = "Show a schedule: its workflow type, upcoming occurrences and recent runs.")
+final class DescribeScheduleCommand extends ClientCommand {
   private static final int MAX_TIMES = 1_000;
-
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
 
   @Parameters(index = "0", paramLabel = "ID", description = "The schedule ID.")
   private String id = "";
@@ -42,8 +36,7 @@ final class DescribeScheduleCommand implements Callable<Integer> {
   private int times = 5;
 
   DescribeScheduleCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

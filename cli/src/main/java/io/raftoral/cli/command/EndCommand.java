@@ -2,17 +2,13 @@ package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code workflow cancel} and {@code terminate}. */
-abstract class EndCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
-
+abstract class EndCommand extends ClientCommand {
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
@@ -25,8 +21,7 @@ abstract class EndCommand implements Callable<Integer> {
   @Mixin private final TargetRunOptions run = new TargetRunOptions();
 
   private EndCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Command(
@@ -34,8 +29,7 @@ abstract class EndCommand implements Callable<Integer> {
       description = {
         "Request cancellation of a run. The workflow code is notified where it waits, and can run compensation.",
         "Does not wait for the run to finish; see result."
-      },
-      mixinStandardHelpOptions = true)
+      })
   static final class Cancel extends EndCommand {
     Cancel(Screen screen, ConnectionOptions client) {
       super(screen, client);
@@ -51,8 +45,7 @@ abstract class EndCommand implements Callable<Integer> {
   @Command(
       name = "terminate",
       description =
-          "Terminate a run immediately. No workflow code or compensation runs, so prefer cancel.",
-      mixinStandardHelpOptions = true)
+          "Terminate a run immediately. No workflow code or compensation runs, so prefer cancel.")
   static final class Terminate extends EndCommand {
     Terminate(Screen screen, ConnectionOptions client) {
       super(screen, client);

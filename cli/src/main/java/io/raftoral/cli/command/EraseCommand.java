@@ -2,9 +2,7 @@ package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** The {@code workflow erase} command. */
@@ -13,18 +11,13 @@ import picocli.CommandLine.Parameters;
     description = {
       "Delete all runs of a workflow ID, and their large values in the payload store. This cannot be undone.",
       "Also works after the runs have expired. Copies remain in the Raft log until it is compacted, and in exports and backups."
-    },
-    mixinStandardHelpOptions = true)
-final class EraseCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
-
+    })
+final class EraseCommand extends ClientCommand {
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
   EraseCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

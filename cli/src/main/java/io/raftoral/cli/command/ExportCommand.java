@@ -5,9 +5,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.internal.client.ProtocolClient;
 import io.raftoral.workflow.internal.engine.state.store.RunExport;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -17,12 +15,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Write one run to a file, for replay in a test or a debugger with Replayer.ofExport.",
       "The file contains the run's input and journal. Encrypted values stay encrypted."
-    },
-    mixinStandardHelpOptions = true)
-final class ExportCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
-
+    })
+final class ExportCommand extends ClientCommand {
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
@@ -40,8 +34,7 @@ final class ExportCommand implements Callable<Integer> {
   private Path file = Path.of("");
 
   ExportCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

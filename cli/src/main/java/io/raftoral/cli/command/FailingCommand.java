@@ -9,10 +9,8 @@ import io.raftoral.workflow.internal.support.ShellWords;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -21,18 +19,13 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(
     name = "failing",
     description =
-        "Show the steps that are being retried or wait for an operator, and the bugs that block runs, by workflow type, step and exception.",
-    mixinStandardHelpOptions = true)
-final class FailingCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
-
+        "Show the steps that are being retried or wait for an operator, and the bugs that block runs, by workflow type, step and exception.")
+final class FailingCommand extends ClientCommand {
   @Parameters(arity = "0..1", paramLabel = "ID", description = "Only the steps of this workflow.")
   private @Nullable String id;
 
   FailingCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   /** Returns the failing steps as a supplement to other output, which older clusters lack. */

@@ -5,7 +5,6 @@ import io.raftoral.workflow.HistoryDetails;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.RaftoralClient;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -18,11 +17,8 @@ import tools.jackson.databind.node.ObjectNode;
     description = {
       "Show a run's journal, one checkpoint per line: position, time, term, kind, name, value.",
       "With --json, prints one JSON object per line."
-    },
-    mixinStandardHelpOptions = true)
-final class HistoryCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
+    })
+final class HistoryCommand extends ClientCommand {
   @Mixin private final RunSourceOptions source = new RunSourceOptions();
 
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
@@ -41,8 +37,7 @@ final class HistoryCommand implements Callable<Integer> {
   private long limit = Long.MAX_VALUE;
 
   HistoryCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

@@ -28,32 +28,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The {@code workflow list} command. */
-@Command(name = "list", description = "List runs.", mixinStandardHelpOptions = true)
-final class ListCommand implements Callable<Integer> {
+@Command(name = "list", description = "List runs.")
+final class ListCommand extends ClientCommand {
   private static final int MAX_PAGE = 1000;
   private static final Pattern CONDITION =
       Pattern.compile("([^=<>!]+)(!=|<=|>=|=|<|>)(.*)", Pattern.DOTALL);
-
-  private final Screen screen;
 
   /**
    * The state of the search index at the first incomplete page, or else the last; null if the
    * filter needed no index.
    */
   private RunMatches.@Nullable IndexState index;
-
-  @Mixin private final ConnectionOptions client;
 
   @Option(names = "--type", paramLabel = "TYPE", description = "Only runs of this type.")
   private @Nullable String type;
@@ -180,8 +174,7 @@ final class ListCommand implements Callable<Integer> {
   private String pageToken = "";
 
   ListCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

@@ -8,21 +8,15 @@ import io.raftoral.cli.text.ScreenTable.Fit;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.RaftoralClient;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The {@code queue list} command. */
-@Command(name = "list", description = "List all queues, by name.", mixinStandardHelpOptions = true)
-final class ListQueuesCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
-
+@Command(name = "list", description = "List all queues, by name.")
+final class ListQueuesCommand extends ClientCommand {
   ListQueuesCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

@@ -9,21 +9,15 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.ScheduleDescription;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The {@code schedule list} command. */
-@Command(name = "list", description = "List all schedules, by ID.", mixinStandardHelpOptions = true)
-final class ListSchedulesCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
-
+@Command(name = "list", description = "List all schedules, by ID.")
+final class ListSchedulesCommand extends ClientCommand {
   ListSchedulesCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

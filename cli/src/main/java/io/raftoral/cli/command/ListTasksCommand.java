@@ -10,24 +10,17 @@ import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.internal.base.Durations;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** {@code task list}. Its JSON has the fields of the HTTP API's {@code GET /tasks}. */
 @Command(
     name = "list",
-    description = "List waiting and running tasks by name, and the connected workers.",
-    mixinStandardHelpOptions = true)
-final class ListTasksCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
-
+    description = "List waiting and running tasks by name, and the connected workers.")
+final class ListTasksCommand extends ClientCommand {
   ListTasksCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

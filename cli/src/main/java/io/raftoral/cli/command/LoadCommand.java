@@ -9,14 +9,12 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
@@ -42,12 +40,8 @@ import tools.jackson.databind.node.ObjectNode;
       "  outstanding           Runs still awaited when Ctrl-C interrupted the load",
       "  seconds, perSecond    Time until the last outcome; successes per second",
       "  latencyMs             p50, p90, p99 and max of successes and timeouts"
-    },
-    mixinStandardHelpOptions = true)
-final class LoadCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
-
+    })
+final class LoadCommand extends ClientCommand {
   @Parameters(index = "0", paramLabel = "TYPE", description = "The workflow type.")
   private String type = "";
 
@@ -86,8 +80,7 @@ final class LoadCommand implements Callable<Integer> {
   private @Nullable Duration runTimeout;
 
   LoadCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

@@ -7,26 +7,20 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.internal.base.Durations;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code workflow pause-type} and {@code workflow resume-type}. */
-abstract class PauseTypeCommand implements Callable<Integer> {
+abstract class PauseTypeCommand extends ClientCommand {
   private static final String EFFECTS =
       "Attempts in flight finish, and starts and messages are still accepted. Timers and run timeouts continue.\nA held step cannot be completed or failed by hand.";
-
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
 
   @Parameters(index = "0", paramLabel = "TYPE", description = "The workflow type's name.")
   private String type = "";
 
   private PauseTypeCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Command(
@@ -34,8 +28,7 @@ abstract class PauseTypeCommand implements Callable<Integer> {
       description = {
         "Pause a workflow type: start none of its side effects, tasks or compensations.",
         EFFECTS
-      },
-      mixinStandardHelpOptions = true)
+      })
   static final class Pause extends PauseTypeCommand {
     Pause(Screen screen, ConnectionOptions client) {
       super(screen, client);
@@ -51,8 +44,7 @@ abstract class PauseTypeCommand implements Callable<Integer> {
 
   @Command(
       name = "resume-type",
-      description = "Resume a paused workflow type, or change the rate at which it resumes.",
-      mixinStandardHelpOptions = true)
+      description = "Resume a paused workflow type, or change the rate at which it resumes.")
   static final class Resume extends PauseTypeCommand {
     @Option(
         names = "--rate",

@@ -3,7 +3,6 @@ package io.raftoral.cli.command;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.internal.client.QueuePurge;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -14,11 +13,8 @@ import tools.jackson.databind.node.ObjectNode;
 /** The {@code queue purge} command. */
 @Command(
     name = "purge",
-    description = "Terminate all runs that are currently queued. Started runs continue.",
-    mixinStandardHelpOptions = true)
-final class PurgeQueueCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
+    description = "Terminate all runs that are currently queued. Started runs continue.")
+final class PurgeQueueCommand extends ClientCommand {
   @Mixin private final RevisionOption revision = new RevisionOption();
   @Mixin private final RequestIdOption requestId = new RequestIdOption();
 
@@ -35,8 +31,7 @@ final class PurgeQueueCommand implements Callable<Integer> {
   private @Nullable String token;
 
   PurgeQueueCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

@@ -8,7 +8,6 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.internal.base.Durations;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -23,16 +22,13 @@ import picocli.CommandLine.TypeConversionException;
     description = {
       "Create or update a queue. Limits that are not specified keep their values, but --rate resets --burst.",
       "Limits apply across the cluster and take effect immediately."
-    },
-    mixinStandardHelpOptions = true)
-final class PutQueueCommand implements Callable<Integer> {
+    })
+final class PutQueueCommand extends ClientCommand {
   /** The maximum number of attempts if the queue is changed concurrently. */
   private static final int MAX_ATTEMPTS = 10;
 
   private static final String UNLIMITED = "unlimited";
 
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
   @Mixin private final RevisionOption revision = new RevisionOption();
 
   @Parameters(index = "0", paramLabel = "NAME", description = "The queue's name.")
@@ -137,8 +133,7 @@ final class PutQueueCommand implements Callable<Integer> {
   }
 
   PutQueueCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

@@ -2,9 +2,7 @@ package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -14,12 +12,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Query a run: call a query handler, or read a replicated variable.",
       "Sleeping and finished runs can also be queried."
-    },
-    mixinStandardHelpOptions = true)
-final class QueryCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
-
+    })
+final class QueryCommand extends ClientCommand {
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
@@ -33,8 +27,7 @@ final class QueryCommand implements Callable<Integer> {
   private String argument = "null";
 
   QueryCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

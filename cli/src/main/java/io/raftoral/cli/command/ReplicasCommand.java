@@ -10,10 +10,8 @@ import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.function.BiFunction;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -22,10 +20,8 @@ import tools.jackson.databind.node.ObjectNode;
  * {@code workflow replicas}, {@code retry} and {@code skip}: show a run's replicas, and retry or
  * skip blocked ones.
  */
-abstract class ReplicasCommand implements Callable<Integer> {
-  private final Screen screen;
+abstract class ReplicasCommand extends ClientCommand {
   private final BiFunction<RaftoralClient, String, List<RunReplica>> request;
-  @Mixin private final ConnectionOptions client;
 
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
@@ -34,8 +30,7 @@ abstract class ReplicasCommand implements Callable<Integer> {
       Screen screen,
       ConnectionOptions client,
       BiFunction<RaftoralClient, String, List<RunReplica>> request) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
     this.request = request;
   }
 
@@ -44,8 +39,7 @@ abstract class ReplicasCommand implements Callable<Integer> {
       description = {
         "Show the state of a run on each node, and why it is blocked, if it is.",
         "Exit code 1 if the run is blocked on any node."
-      },
-      mixinStandardHelpOptions = true)
+      })
   static final class Show extends ReplicasCommand {
     Show(Screen screen, ConnectionOptions client) {
       super(screen, client, RaftoralClient::replicas);
@@ -55,8 +49,7 @@ abstract class ReplicasCommand implements Callable<Integer> {
   @Command(
       name = "retry",
       description =
-          "Rebuild the blocked replicas of a run from its journal, and release it from quarantine.",
-      mixinStandardHelpOptions = true)
+          "Rebuild the blocked replicas of a run from its journal, and release it from quarantine.")
   static final class Retry extends ReplicasCommand {
     Retry(Screen screen, ConnectionOptions client) {
       super(screen, client, RaftoralClient::retry);
@@ -66,8 +59,7 @@ abstract class ReplicasCommand implements Callable<Integer> {
   @Command(
       name = "skip",
       description =
-          "Stop replaying a run on the nodes where it is blocked, until one of them becomes its owner.",
-      mixinStandardHelpOptions = true)
+          "Stop replaying a run on the nodes where it is blocked, until one of them becomes its owner.")
   static final class Skip extends ReplicasCommand {
     Skip(Screen screen, ConnectionOptions client) {
       super(screen, client, RaftoralClient::skip);

@@ -12,7 +12,6 @@ import io.raftoral.workflow.internal.client.RunTargets;
 import io.raftoral.workflow.internal.restart.RestartPoint;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -28,12 +27,8 @@ import picocli.CommandLine.Parameters;
       "Starts a new run with the same ID, and ends the previous run if it is open.",
       "Steps up to the position are kept; later steps are executed again, with new operation keys.",
       "To repeat a failed step with the same key, use retry-step."
-    },
-    mixinStandardHelpOptions = true)
-final class RestartCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
-
+    })
+final class RestartCommand extends ClientCommand {
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
@@ -61,8 +56,7 @@ final class RestartCommand implements Callable<Integer> {
   @Mixin private final TargetRunOptions run = new TargetRunOptions();
 
   RestartCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

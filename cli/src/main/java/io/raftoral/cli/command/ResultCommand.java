@@ -3,7 +3,6 @@ package io.raftoral.cli.command;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RunStatus;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -11,19 +10,15 @@ import picocli.CommandLine.Parameters;
 /** The {@code workflow result} command. */
 @Command(
     name = "result",
-    description = "Wait for a run to finish, and print its result. Exit code 1 if the run failed.",
-    mixinStandardHelpOptions = true)
-final class ResultCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
+    description = "Wait for a run to finish, and print its result. Exit code 1 if the run failed.")
+final class ResultCommand extends ClientCommand {
   @Mixin private final RunSourceOptions source = new RunSourceOptions();
 
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
   ResultCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

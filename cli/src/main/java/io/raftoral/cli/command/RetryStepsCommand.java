@@ -19,10 +19,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code workflow retry-steps} and {@code fail-steps}. */
@@ -31,19 +29,14 @@ import picocli.CommandLine.Option;
     description = {
       "Retry a group of failing steps at a rate, oldest run first, with their operation keys.",
       "It restarts no run that has ended meanwhile. If you interrupt it, run it again for the rest."
-    },
-    mixinStandardHelpOptions = true)
-sealed class RetryStepsCommand implements Callable<Integer> {
+    })
+sealed class RetryStepsCommand extends ClientCommand {
   private static final int MAX_RUNS = 100_000;
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(5);
 
   /** The refusals which mean that a run has left its backoff. */
   private static final Set<Code> MOVED_ON =
       Set.of(Code.BAD_REQUEST, Code.RUN_ENDED, Code.UNKNOWN_WORKFLOW);
-
-  private final Screen screen;
-
-  @Mixin private final ConnectionOptions client;
 
   @Option(
       names = "--type",
@@ -85,8 +78,7 @@ sealed class RetryStepsCommand implements Callable<Integer> {
   private int skipped;
 
   RetryStepsCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Command(
@@ -94,8 +86,7 @@ sealed class RetryStepsCommand implements Callable<Integer> {
       description = {
         "Give up on a group of failing steps at a rate, oldest run first, or let a bug's exception through.",
         "Sagas compensate, and a signal whose handler has the bug is dropped."
-      },
-      mixinStandardHelpOptions = true)
+      })
   static final class FailSteps extends RetryStepsCommand {
     FailSteps(Screen screen, ConnectionOptions client) {
       super(screen, client);

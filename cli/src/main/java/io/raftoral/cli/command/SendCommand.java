@@ -2,7 +2,6 @@ package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -11,10 +10,7 @@ import picocli.CommandLine.Parameters;
 import tools.jackson.databind.node.ObjectNode;
 
 /** {@code workflow signal} and {@code update}. Both are deduplicated by request ID. */
-abstract class SendCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
-
+abstract class SendCommand extends ClientCommand {
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
@@ -30,8 +26,7 @@ abstract class SendCommand implements Callable<Integer> {
   @Mixin private final TargetRunOptions run = new TargetRunOptions();
 
   private SendCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Command(
@@ -39,8 +34,7 @@ abstract class SendCommand implements Callable<Integer> {
       description = {
         "Send a signal to a run, without waiting for the run to handle it.",
         "The signal is durable and is delivered once."
-      },
-      mixinStandardHelpOptions = true)
+      })
   static final class Signal extends SendCommand {
     Signal(Screen screen, ConnectionOptions client) {
       super(screen, client);
@@ -60,8 +54,7 @@ abstract class SendCommand implements Callable<Integer> {
         "Send an update to a run, and print the response.",
         "Exit code 1 if the workflow rejected the update, 4 on timeout. Repeat with the same --request-id to"
             + " keep waiting."
-      },
-      mixinStandardHelpOptions = true)
+      })
   static final class Update extends SendCommand {
     Update(Screen screen, ConnectionOptions client) {
       super(screen, client);

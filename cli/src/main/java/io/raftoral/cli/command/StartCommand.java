@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -24,12 +23,8 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(
     name = "start",
     description =
-        "Start a workflow. Idempotent: an existing workflow ID refers to the existing run.",
-    mixinStandardHelpOptions = true)
-final class StartCommand implements Callable<Integer> {
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
-
+        "Start a workflow. Idempotent: an existing workflow ID refers to the existing run.")
+final class StartCommand extends ClientCommand {
   @Parameters(
       index = "0",
       paramLabel = "TYPE",
@@ -111,8 +106,7 @@ final class StartCommand implements Callable<Integer> {
   }
 
   StartCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   private StartOptions options() {

@@ -18,10 +18,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -31,17 +29,12 @@ import tools.jackson.databind.node.ObjectNode;
     description = {
       "Show each node's role, share of the workflows, term, log indexes, state digest and labels.",
       "Nodes at the same index must have the same digest."
-    },
-    mixinStandardHelpOptions = true)
-final class StatusCommand implements Callable<Integer> {
+    })
+final class StatusCommand extends ClientCommand {
   private static final int DIGEST_CHARACTERS = 16;
 
-  private final Screen screen;
-  @Mixin private final ConnectionOptions client;
-
   StatusCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Override

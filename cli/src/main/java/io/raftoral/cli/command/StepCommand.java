@@ -6,17 +6,13 @@ import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.internal.client.RunTargets;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code workflow retry-step} and {@code fail-step}. */
-abstract class StepCommand implements Callable<Integer> {
-  private final Screen screen;
-
-  @Mixin private final ConnectionOptions client;
+abstract class StepCommand extends ClientCommand {
 
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
@@ -24,8 +20,7 @@ abstract class StepCommand implements Callable<Integer> {
   @Mixin private final TargetRunOptions run = new TargetRunOptions();
 
   private StepCommand(Screen screen, ConnectionOptions client) {
-    this.screen = screen;
-    this.client = client;
+    super(screen, client);
   }
 
   @Command(
@@ -33,8 +28,7 @@ abstract class StepCommand implements Callable<Integer> {
       description = {
         "Retry a failed side effect or task now, with the same operation key.",
         "Ends its backoff or its wait for an operator, or restarts a failed run just before it."
-      },
-      mixinStandardHelpOptions = true)
+      })
   static final class RetryStep extends StepCommand {
     @Parameters(
         index = "1",
@@ -91,8 +85,7 @@ abstract class StepCommand implements Callable<Integer> {
         "Give up on a side effect or task that waits for a retry.",
         "The workflow code receives its last failure, and a saga compensates.",
         "For a bug, such as '#code' or '#signal NAME', lets its exception through."
-      },
-      mixinStandardHelpOptions = true)
+      })
   static final class FailStep extends StepCommand {
     @Parameters(index = "1", paramLabel = "STEP", description = "The name of the side effect.")
     private String step = "";
