@@ -90,12 +90,6 @@ final class Sale {
     this.events = events;
   }
 
-  /** A concurrent task. */
-  @FunctionalInterface
-  private interface Task<T> {
-    T run() throws IOException, InterruptedException;
-  }
-
   Outcome run() throws IOException, InterruptedException {
     try (PaymentService service = PaymentService.start(plan.latency());
         NodeProcesses nodes =
@@ -115,9 +109,9 @@ final class Sale {
               Executors.newThreadPerTaskExecutor(Thread.ofPlatform().daemon().factory())) {
         put(client, ORDERS, QueueLimits.atMost(OPEN_ORDERS).withRunningPerKey(1));
         put(client, SaleOrder.PAYMENTS, plan.payments());
-        Future<SaleKills> killer = submit(threads, () -> kill(nodes));
+        Future<SaleKills> killer = threads.submit(() -> kill(nodes));
         Future<SaleAudit.Lowered> operator =
-            submit(threads, () -> lowerLimitTemporarily(client, service));
+            threads.submit(() -> lowerLimitTemporarily(client, service));
         try {
           long startedNanos = System.nanoTime();
           submitOrders(client, killer);
@@ -144,10 +138,6 @@ final class Sale {
     } finally {
       events.done();
     }
-  }
-
-  private static <T> Future<T> submit(ExecutorService threads, Task<T> task) {
-    return threads.submit(task::run);
   }
 
   private static <T> T join(Future<T> task) throws InterruptedException {
@@ -179,18 +169,16 @@ final class Sale {
       for (int i = 0; i < plan.customers(); i++) {
         int customer = i;
         customers.add(
-            submit(
-                clients,
-                () -> {
-                  StartOptions options =
-                      StartOptions.DEFAULT.withQueue(
-                          QueueEntry.in(ORDERS).withKey("customer-" + customer));
-                  for (int number = 0; number < plan.ordersPerCustomer(); number++) {
-                    String id = SaleAudit.id(customer, number);
-                    retries.call(() -> client.start(SaleOrder.TYPE, id, "\"a lamp\"", options));
-                  }
-                  return plan.ordersPerCustomer();
-                }));
+            clients.submit(() -> {
+              StartOptions options =
+                  StartOptions.DEFAULT.withQueue(
+                      QueueEntry.in(ORDERS).withKey("customer-" + customer));
+              for (int number = 0; number < plan.ordersPerCustomer(); number++) {
+                String id = SaleAudit.id(customer, number);
+                retries.call(() -> client.start(SaleOrder.TYPE, id, "\"a lamp\"", options));
+              }
+              return plan.ordersPerCustomer();
+            }));
       }
       try {
         for (Future<Integer> customer : customers) {
