@@ -151,29 +151,10 @@ sealed interface Patch {
 
   private ClassTransform transform(AtomicInteger changes) {
     return switch (this) {
-      case Returns p ->
-          (builder, element) -> {
-            if (element instanceof MethodModel method
-                && method.methodName().equalsString(p.method())) {
-              changes.incrementAndGet();
-              builder.transformMethod(method, returning(method, p.value()));
-            } else {
-              builder.with(element);
-            }
-          };
-      case Skips p ->
-          (builder, element) -> {
-            if (element instanceof MethodModel method
-                && method.methodName().equalsString(p.method())) {
-              changes.incrementAndGet();
-              builder.transformMethod(method, skipping());
-            } else {
-              builder.with(element);
-            }
-          };
+      case Returns p -> replacingBody(p.value(), changes);
+      case Skips _ -> replacingBody(0, changes);
       case Rewrites p ->
           replacing(
-              p.method(),
               ALL,
               changes,
               Instruction.class,
@@ -184,27 +165,22 @@ sealed interface Patch {
               p.instead());
       case ComparesEqual p ->
           replacing(
-              p.method(),
               p.nth() - 1,
               changes,
               OperatorInstruction.class,
               compare -> compare.opcode() == Opcode.LCMP,
               (builder, compare) -> builder.pop2().pop2().loadConstant(0));
       case CallAnswers p ->
-          replacing(
-              p.method(),
+          replacingCalls(
+              p.callee(),
               ALL,
               changes,
-              InvokeInstruction.class,
-              call -> call.name().equalsString(p.callee()),
               (builder, call) -> replaceCallWithConstant(builder, call, p.value()));
       case CallAnswersIfSet p ->
-          replacing(
-              p.method(),
+          replacingCalls(
+              p.callee(),
               ALL,
               changes,
-              InvokeInstruction.class,
-              call -> call.name().equalsString(p.callee()),
               (builder, call) ->
                   builder
                       .aload(0)
@@ -214,21 +190,13 @@ sealed interface Patch {
                           set -> replaceCallWithConstant(set, call, p.value()),
                           unset -> unset.with(call)));
       case OneCallAnswers p ->
-          replacing(
-              p.method(),
+          replacingCalls(
+              p.callee(),
               p.ordinal(),
               changes,
-              InvokeInstruction.class,
-              call -> call.name().equalsString(p.callee()),
               (builder, call) -> replaceCallWithConstant(builder, call, p.value()));
       case CallGivesFirst p ->
-          replacing(
-              p.method(),
-              p.ordinal(),
-              changes,
-              InvokeInstruction.class,
-              call -> call.name().equalsString(p.callee()),
-              (builder, call) -> builder.pop2());
+          replacingCalls(p.callee(), p.ordinal(), changes, (builder, call) -> builder.pop2());
       case CallsOnThrow p ->
           ClassTransform.transformingMethodBodies(
               method -> method.methodName().equalsString(p.method()),
@@ -246,12 +214,10 @@ sealed interface Patch {
                     .athrow();
               }));
       case CallsOther p ->
-          replacing(
-              p.method(),
+          replacingCalls(
+              p.callee(),
               ALL,
               changes,
-              InvokeInstruction.class,
-              call -> call.name().equalsString(p.callee()),
               (builder, call) ->
                   builder.invoke(
                       call.opcode(),
@@ -261,7 +227,6 @@ sealed interface Patch {
                       call.isInterface()));
       case BranchForced p ->
           replacing(
-              p.method(),
               p.ordinal(),
               changes,
               BranchInstruction.class,
@@ -276,7 +241,6 @@ sealed interface Patch {
               });
       case ReadsOtherField p ->
           replacing(
-              p.method(),
               ALL,
               changes,
               FieldInstruction.class,
@@ -286,7 +250,6 @@ sealed interface Patch {
                       read.opcode(), read.owner().asSymbol(), p.other(), read.typeSymbol()));
       case VariableAsks p ->
           replacing(
-              p.method(),
               p.ordinal(),
               changes,
               LoadInstruction.class,
@@ -301,7 +264,6 @@ sealed interface Patch {
                           MethodTypeDesc.of(ConstantDescs.CD_long)));
       case VariableReads p ->
           replacing(
-              p.method(),
               p.ordinal(),
               changes,
               LoadInstruction.class,
@@ -312,7 +274,6 @@ sealed interface Patch {
                       .getfield(ClassDesc.of(p.className()), p.field(), ConstantDescs.CD_long));
       case Sets p ->
           replacing(
-              p.method(),
               ALL,
               changes,
               FieldInstruction.class,
@@ -327,8 +288,7 @@ sealed interface Patch {
    * @param ordinal the zero-based index among the instructions that {@code matcher} accepts, or
    *     {@link #ALL}
    */
-  private static <I extends Instruction> ClassTransform replacing(
-      String method,
+  private <I extends Instruction> ClassTransform replacing(
       int ordinal,
       AtomicInteger changes,
       Class<I> kind,
@@ -336,7 +296,7 @@ sealed interface Patch {
       BiConsumer<CodeBuilder, I> instead) {
     AtomicInteger matchCount = new AtomicInteger();
     return ClassTransform.transformingMethodBodies(
-        model -> model.methodName().equalsString(method),
+        model -> model.methodName().equalsString(method()),
         (builder, element) -> {
           if (kind.isInstance(element)
               && matcher.test(kind.cast(element))
@@ -349,6 +309,30 @@ sealed interface Patch {
         });
   }
 
+  private ClassTransform replacingBody(long value, AtomicInteger changes) {
+    return (builder, element) -> {
+      if (element instanceof MethodModel model && model.methodName().equalsString(method())) {
+        changes.incrementAndGet();
+        builder.transformMethod(model, returning(model, value));
+      } else {
+        builder.with(element);
+      }
+    };
+  }
+
+  private ClassTransform replacingCalls(
+      String callee,
+      int ordinal,
+      AtomicInteger changes,
+      BiConsumer<CodeBuilder, InvokeInstruction> instead) {
+    return replacing(
+        ordinal,
+        changes,
+        InvokeInstruction.class,
+        call -> call.name().equalsString(callee),
+        instead);
+  }
+
   private static MethodTransform returning(MethodModel method, long value) {
     TypeKind kind = TypeKind.from(method.methodTypeSymbol().returnType());
     return (builder, element) -> {
@@ -357,16 +341,6 @@ sealed interface Patch {
           constant(code, kind, value);
           code.return_(kind);
         });
-      } else {
-        builder.with(element);
-      }
-    };
-  }
-
-  private static MethodTransform skipping() {
-    return (builder, element) -> {
-      if (element instanceof CodeModel) {
-        builder.withCode(CodeBuilder::return_);
       } else {
         builder.with(element);
       }

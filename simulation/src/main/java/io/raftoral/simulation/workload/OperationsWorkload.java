@@ -8,7 +8,6 @@ import io.raftoral.simulation.plan.SimPlan;
 import io.raftoral.simulation.plan.SimPlan.OwnerPolicy;
 import io.raftoral.simulation.plan.SimPlan.Workload;
 import io.raftoral.simulation.workflow.EngineThreads;
-import io.raftoral.simulation.workflow.EngineWorkload;
 import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.simulation.workflow.StateKey;
 import io.raftoral.simulation.workflow.WorkflowCluster;
@@ -42,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * schedule and two queues. It predicts no results, so any request may follow any other: {@link
  * ReferenceState} checks each command in log order, and {@link ResponseCheck} the responses.
  */
-public final class OperationsWorkload implements EngineWorkload {
+public final class OperationsWorkload extends ClusterWorkload {
   private static final long NANOS_PER_MS = 1_000_000;
   private static final long CLEANUP_DELAY_MS = 3_000;
   private static final String PLAIN_ID = "plain";
@@ -50,10 +49,6 @@ public final class OperationsWorkload implements EngineWorkload {
   private static final int PACED_RUNS = 3;
   private static final long POLL_NANOS = 100 * NANOS_PER_MS;
 
-  private final World world;
-  private final WorkflowCluster cluster;
-  private final ReferenceState reference;
-  private final EngineThreads.Kind threads;
   private final SimRandom random;
   private final RunRules runs;
   private final OperationGenerator generator;
@@ -101,11 +96,8 @@ public final class OperationsWorkload implements EngineWorkload {
       SimPlan plan,
       ReferenceState reference,
       EngineThreads.Kind threads) {
+    super(world, cluster, reference, threads);
     Workload workload = plan.workload();
-    this.world = world;
-    this.cluster = cluster;
-    this.threads = threads;
-    this.reference = reference;
     this.marks = marks;
     random = world.random("operations");
     runs = reference.runs();
@@ -389,11 +381,6 @@ public final class OperationsWorkload implements EngineWorkload {
     return pendingCleanup;
   }
 
-  @Override
-  public long finished() {
-    return runs.finished();
-  }
-
   /** Checks that the deleted runs have left nothing behind on the nodes that are up. */
   @Override
   public void audit() {
@@ -410,11 +397,6 @@ public final class OperationsWorkload implements EngineWorkload {
             left + ", " + engine.status());
       }
     });
-  }
-
-  @Override
-  public ReferenceState reference() {
-    return reference;
   }
 
   @Override
@@ -489,11 +471,6 @@ public final class OperationsWorkload implements EngineWorkload {
         }
       }
     };
-  }
-
-  @Override
-  public EngineThreads.Kind threads() {
-    return threads;
   }
 
   @Override

@@ -10,7 +10,6 @@ import io.raftoral.simulation.plan.SimPlan;
 import io.raftoral.simulation.plan.SimPlan.OwnerPolicy;
 import io.raftoral.simulation.plan.SimPlan.Profile;
 import io.raftoral.simulation.workflow.EngineThreads;
-import io.raftoral.simulation.workflow.EngineWorkload;
 import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.simulation.workflow.StateKey;
 import io.raftoral.simulation.workflow.WorkflowCluster;
@@ -47,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * starts the clients, simulates the external service that side effects call, and passes applied
  * commands to the checks.
  */
-public final class RandomWorkflows implements EngineWorkload {
+public final class RandomWorkflows extends ClusterWorkload {
   /** Most effects are short; a few last long enough to be there when leadership changes. */
   private static final double SHORT_EFFECT_NANOS = 25_000_000;
 
@@ -90,11 +89,7 @@ public final class RandomWorkflows implements EngineWorkload {
       RoutedCommands commands,
       boolean busy) {}
 
-  private final World world;
-  private final WorkflowCluster cluster;
-  private final ReferenceState reference;
   private final Marks marks;
-  private final EngineThreads.Kind threads;
   private final EffectLedger ledger;
   private final JournalChecks journals;
   private final FinishedRunLedger finishedRuns;
@@ -171,6 +166,7 @@ public final class RandomWorkflows implements EngineWorkload {
       boolean leasesHold,
       EngineThreads.Kind threads,
       SimPlan plan) {
+    super(world, cluster, reference, threads);
     Profile profile = plan.profile();
     OwnerPolicy fixedOwnerPolicy = plan.workload().owners();
     this.isOwnersProfile = profile == Profile.OWNERS;
@@ -178,11 +174,7 @@ public final class RandomWorkflows implements EngineWorkload {
     this.keys = new KeyRules(cluster);
     this.deployments =
         profile == Profile.DEPLOY ? new DeploymentWorkload(world, cluster, keys) : null;
-    this.world = world;
-    this.cluster = cluster;
-    this.reference = reference;
     this.marks = marks;
-    this.threads = threads;
     this.leasesHold = leasesHold;
     LogOrder order = new LogOrder();
     this.journals = new JournalChecks(cluster::violated, order, owners);
@@ -514,11 +506,6 @@ public final class RandomWorkflows implements EngineWorkload {
   }
 
   @Override
-  public ReferenceState reference() {
-    return reference;
-  }
-
-  @Override
   public EngineConfig config(int node, SimRandom nodeRandom) {
     return EngineConfig.of("sim", "n" + node, 1)
         .withFormat(upgrade.begins(node))
@@ -604,11 +591,6 @@ public final class RandomWorkflows implements EngineWorkload {
       }
       poison.beforeEffect(node, runtime, effect);
     }
-  }
-
-  @Override
-  public EngineThreads.Kind threads() {
-    return threads;
   }
 
   @Override

@@ -5,7 +5,6 @@ import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.plan.Fault;
 import io.raftoral.simulation.plan.SimPlan;
 import io.raftoral.simulation.workflow.EngineThreads;
-import io.raftoral.simulation.workflow.EngineWorkload;
 import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.world.SimRandom;
@@ -34,17 +33,13 @@ import org.jspecify.annotations.Nullable;
  * judged, under {@link SlowNodeRules}. Every twelfth seed leaves {@code avoidSlowNodes} off. If one
  * node is sick, a second workflow type can run only there.
  */
-public final class SlowNodeWorkload implements EngineWorkload {
+public final class SlowNodeWorkload extends ClusterWorkload {
   private static final long FIRST_ORDER_MS = 61_000;
   private static final long POLL_MS = 500;
   private static final long REQUEST_MS = 2_000;
   private static final String LABEL = "gpu";
 
-  private final World world;
-  private final WorkflowCluster cluster;
   private final SimPlan plan;
-  private final ReferenceState reference;
-  private final EngineThreads.Kind threads;
   private final SimRandom random;
   private final SlowNodeRules rules;
   private final boolean enabled;
@@ -66,11 +61,8 @@ public final class SlowNodeWorkload implements EngineWorkload {
       SimPlan plan,
       ReferenceState reference,
       EngineThreads.Kind threads) {
-    this.world = world;
-    this.cluster = cluster;
+    super(world, cluster, reference, threads);
     this.plan = plan;
-    this.reference = reference;
-    this.threads = threads;
     random = world.random("slow");
     enabled = plan.seed() % 12 != 0;
     everyNode = plan.workload().owners() != SimPlan.OwnerPolicy.LEADER;
@@ -233,28 +225,7 @@ public final class SlowNodeWorkload implements EngineWorkload {
   }
 
   @Override
-  public void audit() {
-    EngineAudit audit = new EngineAudit(cluster, Map.of());
-    cluster.onEachNode(audit::look);
-  }
-
-  @Override
-  public long finished() {
-    return reference.runs().finished();
-  }
-
-  @Override
-  public ReferenceState reference() {
-    return reference;
-  }
-
-  @Override
   public NodeListener listener(int node) {
     return NodeListener.NONE;
-  }
-
-  @Override
-  public EngineThreads.Kind threads() {
-    return threads;
   }
 }

@@ -6,7 +6,6 @@ import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.plan.SimPlan;
 import io.raftoral.simulation.plan.SimPlan.OwnerPolicy;
 import io.raftoral.simulation.workflow.EngineThreads;
-import io.raftoral.simulation.workflow.EngineWorkload;
 import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.workload.WaitingWorkflow.Ending;
@@ -41,14 +40,10 @@ import org.jspecify.annotations.Nullable;
  * disable eviction or sleep, each of which reloads runs, and clients observe only {@link
  * ReferenceState}.
  */
-public final class WakeupWorkload implements EngineWorkload {
+public final class WakeupWorkload extends ClusterWorkload {
   private static final long POLL_MS = 100;
   private static final EngineConfig.Sleep NO_SLEEP = new EngineConfig.Sleep(3_600_000, 3_600_000);
 
-  private final World world;
-  private final WorkflowCluster cluster;
-  private final ReferenceState reference;
-  private final EngineThreads.Kind threads;
   private final SimRandom random;
   private final MemoryPressure memory;
   private final EngineConfig.Sleep sleep;
@@ -69,10 +64,7 @@ public final class WakeupWorkload implements EngineWorkload {
       SimPlan plan,
       ReferenceState reference,
       EngineThreads.Kind threads) {
-    this.world = world;
-    this.cluster = cluster;
-    this.reference = reference;
-    this.threads = threads;
+    super(world, cluster, reference, threads);
     random = world.random("wakeups");
     // These budgets hold one or two loaded runs, so most waiting runs are evicted.
     memory = new MemoryPressure(world, marks, cluster::violated, 0.6, 12_000L, 16_000L);
@@ -204,22 +196,6 @@ public final class WakeupWorkload implements EngineWorkload {
   }
 
   @Override
-  public void audit() {
-    EngineAudit audit = new EngineAudit(cluster, Map.of());
-    cluster.onEachNode(audit::look);
-  }
-
-  @Override
-  public long finished() {
-    return reference.runs().finished();
-  }
-
-  @Override
-  public ReferenceState reference() {
-    return reference;
-  }
-
-  @Override
   public EngineConfig config(int node, SimRandom nodeRandom) {
     long process = ++processes;
     return EngineConfig.of("sim", "n" + node, 1)
@@ -263,11 +239,6 @@ public final class WakeupWorkload implements EngineWorkload {
         }
       }
     };
-  }
-
-  @Override
-  public EngineThreads.Kind threads() {
-    return threads;
   }
 
   @Override
