@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.proto.v1.ServerProto.Admin;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.internal.spi.HostPort;
@@ -11,9 +10,6 @@ import picocli.CommandLine.Parameters;
 
 /** The {@code cluster} subcommands that change members, accept builds and manage exporters. */
 abstract class ChangeClusterCommand extends ClientCommand {
-  private ChangeClusterCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
 
   @Command(
       name = "add",
@@ -32,10 +28,6 @@ abstract class ChangeClusterCommand extends ClientCommand {
         names = "--learner",
         description = "Add the node as a non-voting learner; see cluster promote.")
     private boolean learner;
-
-    Add(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
 
     @Override
     String change(RaftoralClient cluster) {
@@ -71,10 +63,6 @@ abstract class ChangeClusterCommand extends ClientCommand {
         description = "The member's name and its new address.")
     private String node = "";
 
-    Move(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     String change(RaftoralClient cluster) {
       cluster.updateAddress(name(node), address(node));
@@ -94,10 +82,6 @@ abstract class ChangeClusterCommand extends ClientCommand {
   static final class Promote extends ChangeClusterCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The node's name.")
     private String node = "";
-
-    Promote(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
 
     @Override
     String change(RaftoralClient cluster) {
@@ -122,10 +106,6 @@ abstract class ChangeClusterCommand extends ClientCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The node's name.")
     private String node = "";
 
-    Remove(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     String change(RaftoralClient cluster) {
       cluster.removeNode(node);
@@ -149,10 +129,6 @@ abstract class ChangeClusterCommand extends ClientCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The node's name.")
     private String node = "";
 
-    Drain(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     String change(RaftoralClient cluster) {
       cluster.drainNode(node);
@@ -164,10 +140,6 @@ abstract class ChangeClusterCommand extends ClientCommand {
   static final class Undrain extends ChangeClusterCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The node's name.")
     private String node = "";
-
-    Undrain(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
 
     @Override
     String change(RaftoralClient cluster) {
@@ -190,10 +162,6 @@ abstract class ChangeClusterCommand extends ClientCommand {
         description = "The step, field or enum, as the replay check has named it.")
     private String changed = "";
 
-    AcceptChange(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     String change(RaftoralClient cluster) {
       cluster.acceptChange(type, changed);
@@ -211,10 +179,6 @@ abstract class ChangeClusterCommand extends ClientCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The node's name.")
     private String node = "";
 
-    AcceptBuild(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     String change(RaftoralClient cluster) {
       cluster.acceptBuild(node);
@@ -229,10 +193,6 @@ abstract class ChangeClusterCommand extends ClientCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The exporter's name.")
     private String exporter = "";
 
-    DetachExporter(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     String change(RaftoralClient cluster) {
       cluster.detachExporter(exporter);
@@ -244,10 +204,6 @@ abstract class ChangeClusterCommand extends ClientCommand {
   static final class AttachExporter extends ChangeClusterCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The exporter's name.")
     private String exporter = "";
-
-    AttachExporter(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
 
     @Override
     String change(RaftoralClient cluster) {
@@ -266,10 +222,6 @@ abstract class ChangeClusterCommand extends ClientCommand {
 
     @Parameters(index = "2", paramLabel = "RUN", description = "The run number.")
     private long run;
-
-    SkipExport(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
 
     @Override
     String change(RaftoralClient cluster) {

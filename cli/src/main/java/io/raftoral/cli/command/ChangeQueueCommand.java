@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.Queues;
 import io.raftoral.workflow.RaftoralClient;
 import picocli.CommandLine.Command;
@@ -14,20 +13,12 @@ abstract class ChangeQueueCommand extends ClientCommand {
   @Parameters(index = "0", paramLabel = "NAME", description = "The queue's name.")
   private String name = "";
 
-  private ChangeQueueCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
-
   @Command(
       name = "pause",
       description =
           "Pause a queue: stop dispatching runs until it is resumed. Started runs continue, and new runs are"
               + " still accepted.")
   static final class Pause extends ChangeQueueCommand {
-    Pause(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     String change(Queues queues, String name) {
       queues.pause(name);
@@ -37,10 +28,6 @@ abstract class ChangeQueueCommand extends ClientCommand {
 
   @Command(name = "resume", description = "Resume a paused or draining queue.")
   static final class Resume extends ChangeQueueCommand {
-    Resume(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     String change(Queues queues, String name) {
       queues.resume(name);
@@ -53,10 +40,6 @@ abstract class ChangeQueueCommand extends ClientCommand {
       description =
           "Drain a queue: reject new runs until it is resumed. Queued runs still start as permits become available.")
   static final class Drain extends ChangeQueueCommand {
-    Drain(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     String change(Queues queues, String name) {
       queues.drain(name);
@@ -68,10 +51,6 @@ abstract class ChangeQueueCommand extends ClientCommand {
       name = "delete",
       description = "Delete a queue that has no queued runs. Started runs continue.")
   static final class Delete extends ChangeQueueCommand {
-    Delete(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     String change(Queues queues, String name) {
       queues.delete(name);

@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.Schedules;
 import io.raftoral.workflow.internal.client.ProtocolSchedules;
@@ -22,16 +21,8 @@ abstract class ChangeScheduleCommand extends ClientCommand {
 
   Report report = new Report(null, "");
 
-  private ChangeScheduleCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
-
   @Command(name = "pause", description = "Pause a schedule: it starts no runs until it is resumed.")
   static final class Pause extends ChangeScheduleCommand {
-    Pause(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     String change(RaftoralClient cluster, Schedules schedules, String id) {
       schedules.pause(id);
@@ -44,10 +35,6 @@ abstract class ChangeScheduleCommand extends ClientCommand {
       description =
           "Resume a paused schedule. Occurrences missed while it was paused are skipped; see backfill.")
   static final class Resume extends ChangeScheduleCommand {
-    Resume(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     String change(RaftoralClient cluster, Schedules schedules, String id) {
       schedules.resume(id);
@@ -63,10 +50,6 @@ abstract class ChangeScheduleCommand extends ClientCommand {
       })
   static final class Trigger extends ChangeScheduleCommand {
     @Mixin private final RequestIdOption requestId = new RequestIdOption();
-
-    Trigger(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
 
     @Override
     String change(RaftoralClient cluster, Schedules schedules, String id) {
@@ -101,10 +84,6 @@ abstract class ChangeScheduleCommand extends ClientCommand {
         description = "Accept a range that reaches back further than the retention period.")
     private boolean confirm;
 
-    Backfill(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     String change(RaftoralClient cluster, Schedules schedules, String id) {
       Instant first = Times.argument("--from", from);
@@ -127,10 +106,6 @@ abstract class ChangeScheduleCommand extends ClientCommand {
       name = "delete",
       description = "Delete a schedule. Started runs continue; buffered runs are not started.")
   static final class Delete extends ChangeScheduleCommand {
-    Delete(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     String change(RaftoralClient cluster, Schedules schedules, String id) {
       schedules.delete(id);

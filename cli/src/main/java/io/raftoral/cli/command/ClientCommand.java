@@ -1,18 +1,24 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** A command that connects to a cluster, and prints to a screen. */
+/**
+ * A command that connects to a cluster, and prints to a screen. Its group calls {@link #attach}.
+ */
 @Command(mixinStandardHelpOptions = true)
+@SuppressWarnings("NullAway.Init")
 abstract class ClientCommand implements Callable<Integer> {
-  final Screen screen;
-  @Mixin final ConnectionOptions client;
+  Screen screen;
+  @Mixin ConnectionOptions client;
 
-  ClientCommand(Screen screen, ConnectionOptions client) {
+  /** Supplies the screen and environment before picocli reads this command, and returns it. */
+  final ClientCommand attach(Screen screen, Map<String, String> environment) {
     this.screen = screen;
-    this.client = client;
+    client = new ConnectionOptions(environment);
+    return this;
   }
 }

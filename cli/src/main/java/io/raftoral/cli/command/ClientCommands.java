@@ -3,6 +3,7 @@ package io.raftoral.cli.command;
 import io.raftoral.cli.text.Screen;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
 /** The groups of commands that connect to a cluster. */
@@ -25,8 +26,8 @@ public final class ClientCommands {
         new ClusterGroup());
   }
 
-  private ConnectionOptions connection() {
-    return new ConnectionOptions(environment);
+  private List<Object> attached(ClientCommand... commands) {
+    return Stream.of(commands).<Object>map(each -> each.attach(screen, environment)).toList();
   }
 
   @Command(
@@ -37,33 +38,33 @@ public final class ClientCommands {
   private final class WorkflowGroup extends CommandGroup {
     @Override
     protected List<Object> subcommands() {
-      return List.of(
-          new StartCommand(screen, connection()),
-          new ResultCommand(screen, connection()),
-          new SendCommand.Signal(screen, connection()),
-          new SendCommand.Update(screen, connection()),
-          new QueryCommand(screen, connection()),
-          new EndCommand.Cancel(screen, connection()),
-          new EndCommand.Terminate(screen, connection()),
-          new LoadCommand(screen, connection()),
-          new DescribeCommand(screen, connection()),
-          new ListCommand(screen, connection()),
-          new FailingCommand(screen, connection()),
-          new HistoryCommand(screen, connection()),
-          new ExportCommand(screen, connection()),
-          new StepCommand.RetryStep(screen, connection()),
-          new RetryStepsCommand(screen, connection()),
-          new StepCommand.FailStep(screen, connection()),
-          new RetryStepsCommand.FailSteps(screen, connection()),
-          new PauseTypeCommand.Pause(screen, connection()),
-          new PauseTypeCommand.Resume(screen, connection()),
-          new CompleteStepCommand(screen, connection()),
-          new RestartCommand(screen, connection()),
-          new DeleteRunCommand(screen, connection()),
-          new EraseCommand(screen, connection()),
-          new ReplicasCommand.Show(screen, connection()),
-          new ReplicasCommand.Retry(screen, connection()),
-          new ReplicasCommand.Skip(screen, connection()));
+      return attached(
+          new StartCommand(),
+          new ResultCommand(),
+          new SendCommand.Signal(),
+          new SendCommand.Update(),
+          new QueryCommand(),
+          new EndCommand.Cancel(),
+          new EndCommand.Terminate(),
+          new LoadCommand(),
+          new DescribeCommand(),
+          new ListCommand(),
+          new FailingCommand(),
+          new HistoryCommand(),
+          new ExportCommand(),
+          new StepCommand.RetryStep(),
+          new RetryStepsCommand(),
+          new StepCommand.FailStep(),
+          new RetryStepsCommand.FailSteps(),
+          new PauseTypeCommand.Pause(),
+          new PauseTypeCommand.Resume(),
+          new CompleteStepCommand(),
+          new RestartCommand(),
+          new DeleteRunCommand(),
+          new EraseCommand(),
+          new ReplicasCommand.Show(),
+          new ReplicasCommand.Retry(),
+          new ReplicasCommand.Skip());
     }
   }
 
@@ -75,15 +76,15 @@ public final class ClientCommands {
   private final class ScheduleGroup extends CommandGroup {
     @Override
     protected List<Object> subcommands() {
-      return List.of(
-          new CreateScheduleCommand(screen, connection()),
-          new ListSchedulesCommand(screen, connection()),
-          new DescribeScheduleCommand(screen, connection()),
-          new ChangeScheduleCommand.Pause(screen, connection()),
-          new ChangeScheduleCommand.Resume(screen, connection()),
-          new ChangeScheduleCommand.Trigger(screen, connection()),
-          new ChangeScheduleCommand.Backfill(screen, connection()),
-          new ChangeScheduleCommand.Delete(screen, connection()));
+      return attached(
+          new CreateScheduleCommand(),
+          new ListSchedulesCommand(),
+          new DescribeScheduleCommand(),
+          new ChangeScheduleCommand.Pause(),
+          new ChangeScheduleCommand.Resume(),
+          new ChangeScheduleCommand.Trigger(),
+          new ChangeScheduleCommand.Backfill(),
+          new ChangeScheduleCommand.Delete());
     }
   }
 
@@ -95,15 +96,15 @@ public final class ClientCommands {
   private final class QueueGroup extends CommandGroup {
     @Override
     protected List<Object> subcommands() {
-      return List.of(
-          new PutQueueCommand(screen, connection()),
-          new ListQueuesCommand(screen, connection()),
-          new DescribeQueueCommand(screen, connection()),
-          new ChangeQueueCommand.Pause(screen, connection()),
-          new ChangeQueueCommand.Resume(screen, connection()),
-          new ChangeQueueCommand.Drain(screen, connection()),
-          new PurgeQueueCommand(screen, connection()),
-          new ChangeQueueCommand.Delete(screen, connection()));
+      return attached(
+          new PutQueueCommand(),
+          new ListQueuesCommand(),
+          new DescribeQueueCommand(),
+          new ChangeQueueCommand.Pause(),
+          new ChangeQueueCommand.Resume(),
+          new ChangeQueueCommand.Drain(),
+          new PurgeQueueCommand(),
+          new ChangeQueueCommand.Delete());
     }
   }
 
@@ -115,7 +116,7 @@ public final class ClientCommands {
   private final class TaskGroup extends CommandGroup {
     @Override
     protected List<Object> subcommands() {
-      return List.of(new ListTasksCommand(screen, connection()));
+      return attached(new ListTasksCommand());
     }
   }
 
@@ -127,20 +128,20 @@ public final class ClientCommands {
   private final class ClusterGroup extends CommandGroup {
     @Override
     protected List<Object> subcommands() {
-      return List.of(
-          new StatusCommand(screen, connection()),
-          new KeyUsageCommand(screen, connection()),
-          new ChangeClusterCommand.AcceptBuild(screen, connection()),
-          new ChangeClusterCommand.AcceptChange(screen, connection()),
-          new ChangeClusterCommand.Add(screen, connection()),
-          new ChangeClusterCommand.Drain(screen, connection()),
-          new ChangeClusterCommand.Undrain(screen, connection()),
-          new ChangeClusterCommand.Move(screen, connection()),
-          new ChangeClusterCommand.Promote(screen, connection()),
-          new ChangeClusterCommand.Remove(screen, connection()),
-          new ChangeClusterCommand.DetachExporter(screen, connection()),
-          new ChangeClusterCommand.AttachExporter(screen, connection()),
-          new ChangeClusterCommand.SkipExport(screen, connection()));
+      return attached(
+          new StatusCommand(),
+          new KeyUsageCommand(),
+          new ChangeClusterCommand.AcceptBuild(),
+          new ChangeClusterCommand.AcceptChange(),
+          new ChangeClusterCommand.Add(),
+          new ChangeClusterCommand.Drain(),
+          new ChangeClusterCommand.Undrain(),
+          new ChangeClusterCommand.Move(),
+          new ChangeClusterCommand.Promote(),
+          new ChangeClusterCommand.Remove(),
+          new ChangeClusterCommand.DetachExporter(),
+          new ChangeClusterCommand.AttachExporter(),
+          new ChangeClusterCommand.SkipExport());
     }
   }
 }

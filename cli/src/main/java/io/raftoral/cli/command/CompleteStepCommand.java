@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -37,10 +36,6 @@ final class CompleteStepCommand extends ClientCommand {
   private String at = "";
 
   @Mixin private final TargetRunOptions run = new TargetRunOptions();
-
-  CompleteStepCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
 
   @Override
   public Integer call() {

@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
@@ -151,10 +150,6 @@ final class CreateScheduleCommand extends ClientCommand {
                           .map(ScheduleRows::overlap)
                           .collect(Collectors.joining(", "))));
     }
-  }
-
-  CreateScheduleCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import org.jspecify.annotations.Nullable;
@@ -24,10 +23,6 @@ final class DeleteRunCommand extends ClientCommand {
       paramLabel = "N",
       description = "The run's number, as describe and list show it (default: the latest run).")
   private @Nullable Long run;
-
-  DeleteRunCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
 
   @Override
   public Integer call() {

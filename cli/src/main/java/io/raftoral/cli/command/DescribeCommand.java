@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.cli.text.Tone;
 import io.raftoral.workflow.FailingStepGroup;
 import io.raftoral.workflow.RaftoralClient;
@@ -50,10 +49,6 @@ final class DescribeCommand extends ClientCommand {
       description =
           "Also show the stack trace of each of the run's threads, for example to diagnose a hung side effect.")
   private boolean stack;
-
-  DescribeCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
 
   @Override
   public Integer call() {

@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.QueuePlace;
@@ -30,10 +29,6 @@ final class DescribeQueueCommand extends ClientCommand {
       paramLabel = "CURSOR",
       description = "Continue the list of queued runs or of permit holders after this entry.")
   private String after = "";
-
-  DescribeQueueCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
 
   @Override
   public Integer call() {

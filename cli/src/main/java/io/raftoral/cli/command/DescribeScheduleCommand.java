@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
@@ -34,10 +33,6 @@ final class DescribeScheduleCommand extends ClientCommand {
       paramLabel = "N",
       description = "Number of upcoming occurrences to show (default: ${DEFAULT-VALUE}).")
   private int times = 5;
-
-  DescribeScheduleCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
 
   @Override
   public Integer call() {

@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -20,10 +19,6 @@ abstract class EndCommand extends ClientCommand {
 
   @Mixin private final TargetRunOptions run = new TargetRunOptions();
 
-  private EndCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
-
   @Command(
       name = "cancel",
       description = {
@@ -31,10 +26,6 @@ abstract class EndCommand extends ClientCommand {
         "Does not wait for the run to finish; see result."
       })
   static final class Cancel extends EndCommand {
-    Cancel(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     String end(RaftoralClient cluster, String id, String reason, String requestId) {
       cluster.cancel(id, reason, requestId);
@@ -47,10 +38,6 @@ abstract class EndCommand extends ClientCommand {
       description =
           "Terminate a run immediately. No workflow code or compensation runs, so prefer cancel.")
   static final class Terminate extends EndCommand {
-    Terminate(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     String end(RaftoralClient cluster, String id, String reason, String requestId) {
       cluster.terminate(id, reason, requestId);

@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.internal.client.ProtocolClient;
 import io.raftoral.workflow.internal.engine.state.store.RunExport;
@@ -32,10 +31,6 @@ final class ExportCommand extends ClientCommand {
       paramLabel = "FILE",
       description = "The file to write; must not exist.")
   private Path file = Path.of("");
-
-  ExportCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
 
   @Override
   public Integer call() {

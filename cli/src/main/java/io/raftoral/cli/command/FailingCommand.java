@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.cli.text.Tone;
 import io.raftoral.workflow.FailingStepGroup;
 import io.raftoral.workflow.RaftoralClient;
@@ -23,10 +22,6 @@ import tools.jackson.databind.node.ObjectNode;
 final class FailingCommand extends ClientCommand {
   @Parameters(arity = "0..1", paramLabel = "ID", description = "Only the steps of this workflow.")
   private @Nullable String id;
-
-  FailingCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
 
   /** Returns the failing steps as a supplement to other output, which older clusters lack. */
   static List<FailingStepGroup> groupsIfRecorded(RaftoralClient cluster, @Nullable String id) {

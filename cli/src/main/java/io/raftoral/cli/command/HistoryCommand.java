@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.HistoryDetails;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.HistoryPage;
@@ -35,10 +34,6 @@ final class HistoryCommand extends ClientCommand {
       paramLabel = "N",
       description = "Maximum number of checkpoints (default: all).")
   private long limit = Long.MAX_VALUE;
-
-  HistoryCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
 
   @Override
   public Integer call() {

@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.internal.client.ProtocolClient;
@@ -10,10 +9,8 @@ import io.raftoral.workflow.internal.engine.state.store.KeyUsage.Usage;
 import io.raftoral.workflow.internal.wire.BackupFile;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -25,12 +22,8 @@ import tools.jackson.databind.node.ObjectNode;
       "Show which encryption keys the stored runs and schedules still need.",
       "Reads the whole state, as a backup does, and needs no keys."
     },
-    mixinStandardHelpOptions = true,
     footer = {"", "The rotation procedure is in docs/security.md."})
-final class KeyUsageCommand implements Callable<Integer> {
-  private final Screen screen;
-
-  @Mixin private final ConnectionOptions options;
+final class KeyUsageCommand extends ClientCommand {
 
   @Option(
       names = "--backup",
@@ -44,18 +37,13 @@ final class KeyUsageCommand implements Callable<Integer> {
       description = "Exit with code 1 if the key with this ID is still needed.")
   private @Nullable String requiredUnused;
 
-  KeyUsageCommand(Screen screen, ConnectionOptions options) {
-    this.screen = screen;
-    this.options = options;
-  }
-
   @Override
   public Integer call() {
     if (requiredUnused != null && requiredUnused.isBlank()) {
       throw new ConfigurationException("--require-unused is empty; give it the ID of a key");
     }
     List<Usage> usages = scan();
-    if (options.json()) {
+    if (client.json()) {
       screen.line(Json.text(json(usages)));
     } else {
       print(usages);
@@ -84,8 +72,8 @@ final class KeyUsageCommand implements Callable<Integer> {
     if (backup != null) {
       var _ = BackupFile.read(backup, usage::add);
     } else {
-      try (RaftoralClient client = options.connect()) {
-        ((ProtocolClient) client).readState(usage::add);
+      try (RaftoralClient cluster = client.connect()) {
+        ((ProtocolClient) cluster).readState(usage::add);
       }
     }
     return usage.finish();

@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.cli.text.ScreenTable.Cell;
 import io.raftoral.cli.text.ScreenTable.Column;
@@ -15,10 +14,6 @@ import tools.jackson.databind.node.ObjectNode;
 /** The {@code queue list} command. */
 @Command(name = "list", description = "List all queues, by name.")
 final class ListQueuesCommand extends ClientCommand {
-  ListQueuesCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
-
   @Override
   public Integer call() {
     List<QueueDescription> queues;

@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.cli.text.ScreenTable.Cell;
 import io.raftoral.cli.text.ScreenTable.Column;
@@ -16,10 +15,6 @@ import tools.jackson.databind.node.ObjectNode;
 /** The {@code schedule list} command. */
 @Command(name = "list", description = "List all schedules, by ID.")
 final class ListSchedulesCommand extends ClientCommand {
-  ListSchedulesCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
-
   @Override
   public Integer call() {
     List<ScheduleDescription> schedules;

@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.cli.text.ScreenTable.Cell;
 import io.raftoral.cli.text.ScreenTable.Column;
@@ -19,10 +18,6 @@ import tools.jackson.databind.node.ObjectNode;
     name = "list",
     description = "List waiting and running tasks by name, and the connected workers.")
 final class ListTasksCommand extends ClientCommand {
-  ListTasksCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
-
   @Override
   public Integer call() {
     TaskStatus status;

@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.StartOptions;
@@ -78,10 +77,6 @@ final class LoadCommand extends ClientCommand {
       paramLabel = "TIME",
       description = "Run timeout (default: none). A result is awaited for this plus --timeout.")
   private @Nullable Duration runTimeout;
-
-  LoadCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
 
   @Override
   public Integer call() {

@@ -1,7 +1,6 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.cli.command.PutQueueCommand.Rate;
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.PausedType;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.internal.base.Durations;
@@ -19,10 +18,6 @@ abstract class PauseTypeCommand extends ClientCommand {
   @Parameters(index = "0", paramLabel = "TYPE", description = "The workflow type's name.")
   private String type = "";
 
-  private PauseTypeCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
-
   @Command(
       name = "pause-type",
       description = {
@@ -30,10 +25,6 @@ abstract class PauseTypeCommand extends ClientCommand {
         EFFECTS
       })
   static final class Pause extends PauseTypeCommand {
-    Pause(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     String change(RaftoralClient cluster, String type) {
       cluster.pauseType(type);
@@ -54,10 +45,6 @@ abstract class PauseTypeCommand extends ClientCommand {
             "Start the held steps at this rate, for example 5/1s (default: all at once). Steps that"
                 + " become due later are not limited.")
     private Rate rate = new Rate(0, Duration.ofSeconds(1));
-
-    Resume(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
 
     @Override
     String change(RaftoralClient cluster, String type) {

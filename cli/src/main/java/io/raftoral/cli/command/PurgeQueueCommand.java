@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.internal.client.QueuePurge;
 import org.jspecify.annotations.Nullable;
@@ -29,10 +28,6 @@ final class PurgeQueueCommand extends ClientCommand {
       paramLabel = "TOKEN",
       description = "Terminate only the runs that this dry run counted, if they are still queued.")
   private @Nullable String token;
-
-  PurgeQueueCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
 
   @Override
   public Integer call() {

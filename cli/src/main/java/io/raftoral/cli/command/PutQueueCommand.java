@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Queues;
@@ -130,10 +129,6 @@ final class PutQueueCommand extends ClientCommand {
             "expected a count and a period, for example 200/1s, but got \"" + text + "\"");
       }
     }
-  }
-
-  PutQueueCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
   }
 
   @Override

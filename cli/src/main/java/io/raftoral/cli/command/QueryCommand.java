@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -25,10 +24,6 @@ final class QueryCommand extends ClientCommand {
       paramLabel = "JSON",
       description = "The query's argument, if it takes one; " + Json.SOURCES)
   private String argument = "null";
-
-  QueryCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
 
   @Override
   public Integer call() {

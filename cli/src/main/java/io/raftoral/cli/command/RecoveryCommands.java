@@ -53,7 +53,7 @@ public final class RecoveryCommands extends CommandGroup {
         new Held(),
         new Messages(),
         new Resume(),
-        new ResolveCommand(screen, new ConnectionOptions(environment)),
+        new ResolveCommand().attach(screen, environment),
         new Confirm());
   }
 

@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.cli.text.ScreenTable.Cell;
 import io.raftoral.cli.text.ScreenTable.Column;
@@ -26,11 +25,7 @@ abstract class ReplicasCommand extends ClientCommand {
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
-  private ReplicasCommand(
-      Screen screen,
-      ConnectionOptions client,
-      BiFunction<RaftoralClient, String, List<RunReplica>> request) {
-    super(screen, client);
+  private ReplicasCommand(BiFunction<RaftoralClient, String, List<RunReplica>> request) {
     this.request = request;
   }
 
@@ -41,8 +36,8 @@ abstract class ReplicasCommand extends ClientCommand {
         "Exit code 1 if the run is blocked on any node."
       })
   static final class Show extends ReplicasCommand {
-    Show(Screen screen, ConnectionOptions client) {
-      super(screen, client, RaftoralClient::replicas);
+    Show() {
+      super(RaftoralClient::replicas);
     }
   }
 
@@ -51,8 +46,8 @@ abstract class ReplicasCommand extends ClientCommand {
       description =
           "Rebuild the blocked replicas of a run from its journal, and release it from quarantine.")
   static final class Retry extends ReplicasCommand {
-    Retry(Screen screen, ConnectionOptions client) {
-      super(screen, client, RaftoralClient::retry);
+    Retry() {
+      super(RaftoralClient::retry);
     }
   }
 
@@ -61,8 +56,8 @@ abstract class ReplicasCommand extends ClientCommand {
       description =
           "Stop replaying a run on the nodes where it is blocked, until one of them becomes its owner.")
   static final class Skip extends ReplicasCommand {
-    Skip(Screen screen, ConnectionOptions client) {
-      super(screen, client, RaftoralClient::skip);
+    Skip() {
+      super(RaftoralClient::skip);
     }
   }
 

@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.proto.v1.ClientProto.InboxPage;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.LimitExceededException;
@@ -16,27 +15,21 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The {@code recovery resolve} command. Each step can be repeated, and resuming comes last. */
 @Command(
     name = "resolve",
-    description = "End the hold of reviewed workflows that lost steps. This cannot be undone.",
-    mixinStandardHelpOptions = true)
-final class ResolveCommand implements Callable<Integer> {
+    description = "End the hold of reviewed workflows that lost steps. This cannot be undone.")
+final class ResolveCommand extends ClientCommand {
   static final String TOO_LARGE =
       "is too large for --redo: its journal and pending messages exceed the 3 MiB that a restart can copy."
           + " Undo nothing, and neither resume nor restart it. Use recovery resolve --terminate, then do its"
           + " remaining work, and any step that you have already undone, by hand or in a new workflow";
-
-  private final Screen screen;
-  @Mixin private final ConnectionOptions options;
 
   @Parameters(paramLabel = "ID", description = "Held workflows.")
   private List<String> ids = new ArrayList<>();
@@ -63,11 +56,6 @@ final class ResolveCommand implements Callable<Integer> {
   @Option(names = "--terminate", description = "End the run without executing any code.")
   private boolean terminate;
 
-  ResolveCommand(Screen screen, ConnectionOptions options) {
-    this.screen = screen;
-    this.options = options;
-  }
-
   @Override
   public Integer call() {
     if ((redo ? 1 : 0) + (skipped.isEmpty() ? 0 : 1) + (terminate ? 1 : 0) != 1) {
@@ -76,17 +64,17 @@ final class ResolveCommand implements Callable<Integer> {
     if (ids.isEmpty() == (file == null) || !skipped.isEmpty() && ids.size() != 1) {
       throw new UsageException("give either workflow IDs or --ids FILE; --skip applies to one ID");
     }
-    try (RaftoralClient client = options.connect()) {
-      ProtocolRecovery recovery = (ProtocolRecovery) client.recovery();
+    try (RaftoralClient cluster = client.connect()) {
+      ProtocolRecovery recovery = (ProtocolRecovery) cluster.recovery();
       var status = recovery.status();
       if (status.allHeld()) {
         throw new UsageException(
             "all workflows are held: first run recovery resume --except held.txt");
       }
-      List<String> selected = select(client, recovery.heldIds().collect(Collectors.toSet()));
+      List<String> selected = select(cluster, recovery.heldIds().collect(Collectors.toSet()));
       if (!skipped.isEmpty()) {
         String id = selected.getFirst();
-        if (isTooLarge(client, RecoveryCommands.findRun(client, id), status.firstLostRun())
+        if (isTooLarge(cluster, RecoveryCommands.findRun(cluster, id), status.firstLostRun())
             && recovery.exceedsRestartLimit(id, false)) {
           print(id, "still held: it " + TOO_LARGE);
           return ExitCode.REFUSED;
@@ -97,7 +85,7 @@ final class ResolveCommand implements Callable<Integer> {
       for (String id : selected) {
         String outcome;
         try {
-          outcome = resolve(client, id, status.firstLostRun());
+          outcome = resolve(cluster, id, status.firstLostRun());
         } catch (RefusedException | LimitExceededException refused) {
           if (refused instanceof RefusedException outage && outage.retryable()) {
             throw refused;
@@ -113,13 +101,13 @@ final class ResolveCommand implements Callable<Integer> {
 
   private void print(String id, String outcome) {
     screen.line(
-        options.json()
+        client.json()
             ? Json.text(Json.object().put("workflowId", id).put("outcome", outcome))
             : id + ": " + outcome);
   }
 
   private void printDiscarded(String id, List<InboxPage.Entry> messages) {
-    Envelopes envelopes = Envelopes.of(options.codec());
+    Envelopes envelopes = Envelopes.of(client.codec());
     messages.forEach(message -> print(id, "discarded " + ReviewReport.line(message, envelopes)));
   }
 
@@ -129,12 +117,12 @@ final class ResolveCommand implements Callable<Integer> {
         || run.status() == RunStatus.CANCELLED;
   }
 
-  private List<String> select(RaftoralClient client, Set<String> held) {
+  private List<String> select(RaftoralClient cluster, Set<String> held) {
     if (file != null) {
       List<String> listed =
           WorkflowIdFile.read(
               file,
-              id -> held.contains(id) || RecoveryCommands.findRun(client, id) != null,
+              id -> held.contains(id) || RecoveryCommands.findRun(cluster, id) != null,
               _ -> {});
       listed.stream()
           .filter(id -> !held.contains(id))
@@ -165,8 +153,8 @@ final class ResolveCommand implements Callable<Integer> {
     printDiscarded(id, messages);
   }
 
-  private String resolve(RaftoralClient client, String id, long firstLostRun) {
-    RunDescription description = RecoveryCommands.findRun(client, id);
+  private String resolve(RaftoralClient cluster, String id, long firstLostRun) {
+    RunDescription description = RecoveryCommands.findRun(cluster, id);
     if (description == null && terminate) {
       return "has no run, and stays held; use recovery resume once nothing can start it";
     }
@@ -186,17 +174,17 @@ final class ResolveCommand implements Callable<Integer> {
       List<InboxPage.Entry> pending =
           description.signals().isEmpty()
               ? List.of()
-              : ((ProtocolRecovery) client.recovery()).pendingMessages(id);
-      client.forRun(run.run()).terminate(id, "resolved after a restore");
+              : ((ProtocolRecovery) cluster.recovery()).pendingMessages(id);
+      cluster.forRun(run.run()).terminate(id, "resolved after a restore");
       printDiscarded(id, pending);
       outcome = "terminated";
     } else {
       if (needsRestart(description, firstLostRun)) {
-        restart(client, run);
+        restart(cluster, run);
       }
       outcome = "resumed with new operation keys";
     }
-    client.recovery().resume(List.of(id));
+    cluster.recovery().resume(List.of(id));
     return outcome;
   }
 
@@ -212,17 +200,17 @@ final class ResolveCommand implements Callable<Integer> {
 
   /** Whether {@code --redo} would be refused because of the run's size. */
   static boolean isTooLarge(
-      RaftoralClient client, @Nullable RunDescription run, long firstLostRun) {
+      RaftoralClient cluster, @Nullable RunDescription run, long firstLostRun) {
     return run != null
         && (run.summary().endedAt() == null || hasFailed(run.summary()))
         && needsRestart(run, firstLostRun)
-        && ((ProtocolRecovery) client.recovery())
+        && ((ProtocolRecovery) cluster.recovery())
             .exceedsRestartLimit(run.summary().workflowId(), true);
   }
 
-  private static void restart(RaftoralClient client, RunSummary run) {
+  private static void restart(RaftoralClient cluster, RunSummary run) {
     try {
-      client.forRun(run.run()).restart(run.workflowId(), lastPosition(client, run));
+      cluster.forRun(run.run()).restart(run.workflowId(), lastPosition(cluster, run));
     } catch (LimitExceededException _) {
       // The node suggests an earlier position, which would repeat steps that were not lost.
       throw new LimitExceededException("it " + TOO_LARGE);
@@ -230,8 +218,8 @@ final class ResolveCommand implements Callable<Integer> {
   }
 
   /** Branches share one sequence of positions, except under the THREADS scheduler. */
-  private static long lastPosition(RaftoralClient client, RunSummary run) {
-    return client
+  private static long lastPosition(RaftoralClient cluster, RunSummary run) {
+    return cluster
         .history(run.workflowId(), run.run())
         .filter(entry -> entry.branch().isEmpty() || entry.position() == run.checkpoints())
         .mapToLong(HistoryEntry::position)

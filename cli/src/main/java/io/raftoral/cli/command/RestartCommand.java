@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.cli.text.ScreenTable.Cell;
 import io.raftoral.cli.text.ScreenTable.Column;
@@ -54,10 +53,6 @@ final class RestartCommand extends ClientCommand {
   private boolean dryRun;
 
   @Mixin private final TargetRunOptions run = new TargetRunOptions();
-
-  RestartCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
 
   @Override
   public Integer call() {

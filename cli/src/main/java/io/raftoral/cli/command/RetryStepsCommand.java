@@ -1,7 +1,6 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.cli.command.PutQueueCommand.Rate;
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RefusedException.Code;
@@ -77,10 +76,6 @@ sealed class RetryStepsCommand extends ClientCommand {
   private int decided;
   private int skipped;
 
-  RetryStepsCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
-
   @Command(
       name = "fail-steps",
       description = {
@@ -88,10 +83,6 @@ sealed class RetryStepsCommand extends ClientCommand {
         "Sagas compensate, and a signal whose handler has the bug is dropped."
       })
   static final class FailSteps extends RetryStepsCommand {
-    FailSteps(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     String verb() {
       return "Failed";

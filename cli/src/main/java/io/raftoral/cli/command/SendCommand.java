@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -25,10 +24,6 @@ abstract class SendCommand extends ClientCommand {
 
   @Mixin private final TargetRunOptions run = new TargetRunOptions();
 
-  private SendCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
-
   @Command(
       name = "signal",
       description = {
@@ -36,10 +31,6 @@ abstract class SendCommand extends ClientCommand {
         "The signal is durable and is delivered once."
       })
   static final class Signal extends SendCommand {
-    Signal(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     @Nullable String send(
         RaftoralClient cluster, String id, String name, String requestId, String json) {
@@ -56,10 +47,6 @@ abstract class SendCommand extends ClientCommand {
             + " keep waiting."
       })
   static final class Update extends SendCommand {
-    Update(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
     @Override
     String send(RaftoralClient cluster, String id, String name, String requestId, String json) {
       return Json.shown(cluster.update(id, name, requestId, json));

@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RaftoralClient;
@@ -103,10 +102,6 @@ final class StartCommand extends ClientCommand {
             "expected never, if-failed or if-ended, but got \"" + value + "\"");
       }
     }
-  }
-
-  StartCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
   }
 
   private StartOptions options() {

@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.cli.text.ScreenTable.Cell;
 import io.raftoral.cli.text.ScreenTable.Column;
@@ -32,10 +31,6 @@ import tools.jackson.databind.node.ObjectNode;
     })
 final class StatusCommand extends ClientCommand {
   private static final int DIGEST_CHARACTERS = 16;
-
-  StatusCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
 
   @Override
   public Integer call() {

@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RunWarning;
@@ -18,10 +17,6 @@ abstract class StepCommand extends ClientCommand {
   private String id = "";
 
   @Mixin private final TargetRunOptions run = new TargetRunOptions();
-
-  private StepCommand(Screen screen, ConnectionOptions client) {
-    super(screen, client);
-  }
 
   @Command(
       name = "retry-step",
@@ -48,10 +43,6 @@ abstract class StepCommand extends ClientCommand {
         names = "--confirm",
         description = "Retry the child of a batch that has returned, which may repeat its work.")
     private boolean confirm;
-
-    RetryStep(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
 
     @Override
     boolean isAboutBug() {
@@ -89,10 +80,6 @@ abstract class StepCommand extends ClientCommand {
   static final class FailStep extends StepCommand {
     @Parameters(index = "1", paramLabel = "STEP", description = "The name of the side effect.")
     private String step = "";
-
-    FailStep(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
 
     @Override
     boolean isAboutBug() {
