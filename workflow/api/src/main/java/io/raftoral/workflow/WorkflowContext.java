@@ -261,39 +261,15 @@ public interface WorkflowContext {
 
   /**
    * Runs a task once per input, in parallel branches, and returns how each has ended, in input
-   * order. A task's failure does not cancel the others. A cancellation, and a null, cast, index or
-   * arithmetic exception of the workflow code itself, propagate as in {@link #all(List)}.
+   * order. A task's failure does not cancel the others. A cancellation or a bug has the same effect
+   * as in {@link #all(List)}, but a bug that an operator lets through fails only its task.
    */
-  default <A extends @Nullable Object, T extends @Nullable Object>
-      List<Workflow.Settled<A, T>> allSettled(
-          Collection<? extends A> inputs, BranchTask<A, T> task) {
-    return this.<A, Workflow.Settled<A, T>>all(inputs, input -> settle(task, input));
-  }
+  <A extends @Nullable Object, T extends @Nullable Object> List<Workflow.Settled<A, T>> allSettled(
+      Collection<? extends A> inputs, BranchTask<A, T> task);
 
   /** Like {@link #allSettled(Collection, BranchTask)}, in at most {@code atOnce} branches. */
-  default <A extends @Nullable Object, T extends @Nullable Object>
-      List<Workflow.Settled<A, T>> allSettled(
-          Collection<? extends A> inputs, int atOnce, BranchTask<A, T> task) {
-    return this.<A, Workflow.Settled<A, T>>all(inputs, atOnce, input -> settle(task, input));
-  }
-
-  private <A extends @Nullable Object, T extends @Nullable Object> Workflow.Settled<A, T> settle(
-      BranchTask<A, T> task, A input) throws Exception {
-    try {
-      return new Workflow.Settled<A, T>(input, task.run(input), null);
-    } catch (Exception failure) {
-      boolean endsAll =
-          failure instanceof WorkflowCancelledException
-              || failure instanceof NullPointerException
-              || failure instanceof ClassCastException
-              || failure instanceof IndexOutOfBoundsException
-              || failure instanceof ArithmeticException;
-      if (endsAll && !isStepFailure(failure)) {
-        throw failure;
-      }
-      return new Workflow.Settled<A, T>(input, null, failure);
-    }
-  }
+  <A extends @Nullable Object, T extends @Nullable Object> List<Workflow.Settled<A, T>> allSettled(
+      Collection<? extends A> inputs, int atOnce, BranchTask<A, T> task);
 
   /**
    * Runs tasks in parallel, returns the first successful result and cancels the other tasks. If all

@@ -3,6 +3,7 @@ package io.raftoral.simulation.junit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowFailedException;
@@ -14,6 +15,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class AllSettledTest {
@@ -85,5 +87,39 @@ class AllSettledTest {
                 .register(Nightly.class)
                 .run(other -> other.start(Nightly::run, "n", List.of(1, 13), 0).result()))
         .hasStackTraceContaining("ArithmeticException");
+  }
+
+  @DistributedWorkflow(suspendOn = IllegalStateException.class)
+  public static class Fan {
+    public List<Boolean> run(boolean isListed) {
+      var settled = Workflow.allSettled(List.of(1, 2, 3), each -> item(each, isListed));
+      Workflow.sleep(Duration.ofHours(1));
+      return settled.stream().map(Workflow.Settled::failed).toList();
+    }
+
+    private int item(int number, boolean isListed) {
+      Workflow.sleep(Duration.ofSeconds(number));
+      if (number == 2) {
+        throw isListed ? new IllegalStateException("bug") : new NullPointerException("bug");
+      }
+      return number;
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"LEADER, true", "EVERY_NODE, true", "LEADER, false", "EVERY_NODE, false"})
+  void aBugBlocksTheRunAndFailsOnlyItsTaskOnceItIsLetThrough(Owners owners, boolean isListed) {
+    try (VirtualCluster other = VirtualCluster.of(3).owners(owners).register(Fan.class).open()) {
+      other.allowBugs("f");
+      var run = other.start(Fan::run, "f", isListed);
+      other.advance(Duration.ofHours(2));
+      assertThat(other.describe("f").summary().status()).isEqualTo(RunStatus.RUNNING);
+
+      other.client().failStep("f", "#code");
+      other.advance(Duration.ofMinutes(1));
+      other.restart(other.killOwner("f"));
+
+      assertThat(run.result()).containsExactly(false, true, false);
+    }
   }
 }

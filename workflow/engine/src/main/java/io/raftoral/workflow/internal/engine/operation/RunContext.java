@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.engine.operation;
 
+import io.raftoral.workflow.BranchTask;
 import io.raftoral.workflow.ChildWorkflow;
 import io.raftoral.workflow.Completion;
 import io.raftoral.workflow.ContinueOptions;
@@ -14,6 +15,8 @@ import io.raftoral.workflow.Saga;
 import io.raftoral.workflow.Shielded;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.TypeRef;
+import io.raftoral.workflow.Workflow.Settled;
+import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.analysis.Initialization;
 import io.raftoral.workflow.internal.base.BulkCheckpoints;
@@ -48,6 +51,7 @@ import java.lang.reflect.Type;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -323,6 +327,31 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
   public <T extends @Nullable Object> List<T> all(
       List<? extends Callable<? extends T>> tasks, int atOnce) {
     return newForkJoin().all(tasks, atOnce);
+  }
+
+  @Override
+  public <A extends @Nullable Object, T extends @Nullable Object> List<Settled<A, T>> allSettled(
+      Collection<? extends A> inputs, BranchTask<A, T> task) {
+    return this.<A, T>allSettled(inputs, ForkJoin.MAX_BRANCHES, task);
+  }
+
+  @Override
+  public <A extends @Nullable Object, T extends @Nullable Object> List<Settled<A, T>> allSettled(
+      Collection<? extends A> inputs, int atOnce, BranchTask<A, T> task) {
+    return this.<A, Settled<A, T>>all(inputs, atOnce, input -> settle(task, input));
+  }
+
+  private <A extends @Nullable Object, T extends @Nullable Object> Settled<A, T> settle(
+      BranchTask<A, T> task, A input) throws Exception {
+    try {
+      return new Settled<A, T>(input, task.run(input), null);
+    } catch (Exception failure) {
+      if (failure instanceof WorkflowCancelledException && !isStepFailure(failure)
+          || suspension().isUndecidedBug(branch(), failure)) {
+        throw failure;
+      }
+      return new Settled<A, T>(input, null, failure);
+    }
   }
 
   @Override

@@ -119,12 +119,27 @@ public final class Suspension {
     }
   }
 
+  /** Whether an exception is a bug that is neither exempt nor let through by an operator. */
+  public boolean isUndecidedBug(Branch branch, Throwable thrown) {
+    Bug known = known(thrown);
+    return isBug(thrown)
+        && !Objects.equals(known, EXEMPT)
+        && !isLetThrough(known == null ? number(branch, thrown) : known);
+  }
+
+  private @Nullable Bug known(Throwable thrown) {
+    try (ShortLock _ = host.hold()) {
+      return seen == null ? null : seen.get(thrown);
+    }
+  }
+
+  private boolean isLetThrough(Bug bug) {
+    return decided.hasLetThrough() && ORDER.compare(bug, decided.getLetThrough()) <= 0;
+  }
+
   /** Returns null if the exception may propagate. */
   private @Nullable Bug blockingBug(Branch branch, Throwable thrown) {
-    Bug known;
-    try (ShortLock _ = host.hold()) {
-      known = seen == null ? null : seen.get(thrown);
-    }
+    Bug known = known(thrown);
     if (Objects.equals(known, EXEMPT)) {
       return null;
     }
@@ -138,7 +153,7 @@ public final class Suspension {
     }
 
     Bug bug = known == null ? number(branch, thrown) : known;
-    if (decided.hasLetThrough() && ORDER.compare(bug, decided.getLetThrough()) <= 0) {
+    if (isLetThrough(bug)) {
       return null;
     }
 
