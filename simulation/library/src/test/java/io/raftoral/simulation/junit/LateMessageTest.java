@@ -22,6 +22,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
@@ -241,6 +242,44 @@ class LateMessageTest {
         RunWarning.LATE_MESSAGE);
   }
 
+  @DistributedWorkflow(name = "w")
+  public static class RefundsLosers extends Busy {
+    private final Queue<Integer> bids = new PriorityQueue<>(Collections.reverseOrder());
+
+    public String run() {
+      Workflow.sleep(ofSeconds(10));
+      int winner = bids.remove();
+      while (!bids.isEmpty()) {
+        process(bids.remove());
+      }
+      return "" + winner;
+    }
+
+    @Signal
+    public void add(int bid) {
+      bids.add(bid);
+    }
+  }
+
+  @Test
+  void anAuctionThatTakesItsWinnerBeforeItRefundsTheRestIsNoDrainLoop() {
+    assertOutcome(VirtualCluster.of(3).register(RefundsLosers.class), "1", RunWarning.LATE_MESSAGE);
+  }
+
+  @Test
+  void aCountdownThatPollsForAnotherSignalIsFinalForHandlers() {
+    assertOutcome(
+        (context, _) -> {
+          List<Integer> bids = handleItems(context);
+          for (int left = 1; left > 0 && context.poll("stop", String.class).isEmpty(); left--) {
+            context.sleep(ofSeconds(10));
+          }
+          return bids.toString();
+        },
+        "[1]",
+        RunWarning.LATE_MESSAGE);
+  }
+
   // Polls
 
   private static String pollAll(WorkflowContext context) {
@@ -355,6 +394,16 @@ class LateMessageTest {
           release();
           Workflow.sleep(ofSeconds(1));
         }
+        case "long fallback" -> {
+          try {
+            expire();
+          } catch (IllegalStateException _) {
+            for (int item = 0; item < 110; item++) {
+              slowStep();
+            }
+            return "";
+          }
+        }
         default -> {
           try {
             expire();
@@ -412,7 +461,7 @@ class LateMessageTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"next step", "waits", "recovers"})
+  @ValueSource(strings = {"next step", "waits", "recovers", "long fallback"})
   void anUpdateRunsIfTheCodeCarriesOn(String form) {
     inBothModes(
         VirtualCluster.of(3).register(Seat.class),

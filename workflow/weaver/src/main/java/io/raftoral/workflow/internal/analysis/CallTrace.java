@@ -291,6 +291,9 @@ record CallTrace(
       }
       case "await" -> {
         emitStep(Kind.WAIT, Failure.NONE);
+        if (arguments().size() == 1) {
+          trace.untimedAwaits.add(trace.events.getLast());
+        }
         Aliases tested =
             callFunctions(new Context(context.role(), context.entry(), true), Aliases.NONE);
         return caller.newObject().or(trace.isExact ? tested.loads() : Aliases.NONE);

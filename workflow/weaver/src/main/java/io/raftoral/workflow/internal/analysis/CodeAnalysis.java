@@ -35,11 +35,11 @@ public final class CodeAnalysis {
         }
       };
 
-  private static final ClassValue<Boolean> DRAINS =
+  private static final ClassValue<Set<StateEvent.Target>> DRAINS =
       new ClassValue<>() {
         @Override
-        protected Boolean computeValue(Class<?> code) {
-          return !trace(code, true, true).drainLoops.drainedLast().isEmpty();
+        protected Set<StateEvent.Target> computeValue(Class<?> code) {
+          return trace(code, true, true).drainLoops.drainedLast();
         }
       };
 
@@ -131,9 +131,14 @@ public final class CodeAnalysis {
     return CACHE.get(classOf(type));
   }
 
-  /** Whether the code ends with one of the {@link DrainLoops}. Reads it on the first call. */
-  public static boolean endsByDraining(WorkflowType<?, ?> type) {
-    return DRAINS.get(classOf(type));
+  /**
+   * Whether the code ends with one of the {@link DrainLoops}. Reads it on the first call.
+   *
+   * @param orPolls whether a loop counts that only polls, and so needs no handler's work
+   */
+  public static boolean endsByDraining(WorkflowType<?, ?> type, boolean orPolls) {
+    return DRAINS.get(classOf(type)).stream()
+        .anyMatch(each -> orPolls || !each.equals(DrainLoops.INBOX));
   }
 
   private static Class<?> classOf(WorkflowType<?, ?> type) {

@@ -4,6 +4,7 @@ import io.raftoral.workflow.internal.analysis.StateEvent.Kind;
 import io.raftoral.workflow.internal.analysis.StateEvent.Storage;
 import io.raftoral.workflow.internal.analysis.StateEvent.Target;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -15,12 +16,15 @@ import java.util.stream.Collectors;
  * whether to go on. An example is {@code while (!work.isEmpty()) process(work.remove())}.
  */
 public final class DrainLoops {
-  private static final Target INBOX = new Target(Storage.LOCAL, "the inbox");
+  /** Stands for the signals that a loop polls for. */
+  static final Target INBOX = new Target(Storage.LOCAL, "the inbox");
 
   private final List<StateEvent> events;
 
   /** The last event of the last outermost loop that consumes each target, by index. */
   private final Map<Target, Integer> ends = new HashMap<>();
+
+  private final Set<Target> testedByLoops = new HashSet<>();
 
   DrainLoops(List<StateEvent> events) {
     this.events = events;
@@ -28,22 +32,48 @@ public final class DrainLoops {
 
   void clear() {
     ends.clear();
+    testedByLoops.clear();
   }
 
-  /** Called at the end of a loop that began at event {@code start}, and whose exits test these. */
-  void onLoop(int start, Set<Target> tested) {
+  /**
+   * Called at the end of a loop that began at event {@code start}.
+   *
+   * @param tested the state that its exits test, with the first event that reads it for them
+   */
+  void onLoop(int start, Map<Target, Integer> tested) {
+    testedByLoops.addAll(tested.keySet());
     List<StateEvent> body = events.subList(start, events.size());
     if (body.stream().anyMatch(StateEvent::yields)) {
       int last = events.size() - 1;
+      boolean waits = body.stream().anyMatch(each -> each.kind() == Kind.WAIT);
       ends.replaceAll((_, end) -> end >= start ? last : end);
       for (StateEvent each : body) {
         if (each.kind() == Kind.POLL) {
           ends.put(INBOX, last);
-        } else if (each.changes() && tested.contains(each.target())) {
-          ends.put(each.target(), last);
+        } else if (each.changes() && tested.get(each.target()) instanceof Integer read) {
+          if (waits || !isChangedBefore(Math.min(start, read), each.target())) {
+            ends.put(each.target(), last);
+          }
         }
       }
     }
+  }
+
+  /** An auction takes its winner directly after the deadline, and only then refunds the rest. */
+  private boolean isChangedBefore(int event, Target target) {
+    boolean isChanged = false;
+    for (StateEvent each : events.subList(0, event).reversed()) {
+      if (each.yields() && !each.context().isHandler()) {
+        return isChanged && each.kind() == Kind.WAIT;
+      }
+      isChanged |= each.changes() && each.target().equals(target) && !each.context().isHandler();
+    }
+    return false;
+  }
+
+  /** Whether a loop's exit tests state that it does not consume, such as a count of handlers. */
+  public boolean isAwaited(Target target) {
+    return testedByLoops.contains(target) && !ends.containsKey(target);
   }
 
   /** Returns what the loops drain after which the main code never waits again. */

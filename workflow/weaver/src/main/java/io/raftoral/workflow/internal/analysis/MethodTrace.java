@@ -86,7 +86,7 @@ final class MethodTrace {
    *
    * @param target null for a return
    */
-  private record Test(int event, Target state, @Nullable Label target) {}
+  private record Test(int event, Aliases.Loaded state, @Nullable Label target) {}
 
   private final AliasFrame exit = new AliasFrame();
   private final List<Target> heldAtExit = new ArrayList<>();
@@ -146,7 +146,7 @@ final class MethodTrace {
     if (trace.isExact && method.method().methodType().stringValue().endsWith(")Z")) {
       // A predicate returns constants, which its tests choose.
       tests.forEach(
-          each -> result = result.or(Aliases.of(new Aliases.Loaded(each.state, each.event))));
+          each -> result = result.or(Aliases.of(new Aliases.Loaded(each.state.target(), each.event))));
     }
     return result;
   }
@@ -264,7 +264,7 @@ final class MethodTrace {
       operands
           .only(Aliases.Loaded.class)
           .forEach(
-              each -> tests.add(new Test(trace.events.size(), each.target(), branch.target())));
+              each -> tests.add(new Test(trace.events.size(), each, branch.target())));
     } else if (!eventsAtLabels.containsKey(branch.target())) {
       addGuardedJump(branch.target());
     }
@@ -283,13 +283,13 @@ final class MethodTrace {
   }
 
   /** Returns the state that decides whether the loop that ends here is left, or repeated. */
-  private Set<Target> testedByExits(int start, @Nullable Label repeat) {
+  private Map<Target, Integer> testedByExits(int start, @Nullable Label repeat) {
     return tests.stream()
         .filter(each -> each.event >= start)
         .filter(
             each -> !eventsAtLabels.containsKey(each.target) || Objects.equals(each.target, repeat))
         .map(Test::state)
-        .collect(Collectors.toSet());
+        .collect(Collectors.toMap(Aliases.Loaded::target, Aliases.Loaded::event, Math::min));
   }
 
   private void traceSwitch(List<SwitchCase> cases, Label defaultTarget) {

@@ -50,6 +50,8 @@ public final class StateTrace {
 
   public final DrainLoops drainLoops = new DrainLoops(events);
 
+  public final Set<StateEvent> untimedAwaits = new HashSet<>();
+
   /** The local objects that handlers of the plain API have captured. Only in exact traces. */
   final Set<Target> handlerObjects = new HashSet<>();
 

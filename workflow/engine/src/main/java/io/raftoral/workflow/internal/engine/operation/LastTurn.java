@@ -99,11 +99,11 @@ final class LastTurn {
   }
 
   /** Only the owner acts on this, and records what it decides, so builds may disagree. */
-  private boolean endsByDraining() {
+  private boolean endsByDraining(boolean orPolls) {
     RunInfo info = run.info();
     WorkflowType<?, ?> type =
         run.services().capabilities().types().find(info.type(), info.version());
-    return type != null && CodeAnalysis.endsByDraining(type);
+    return type != null && CodeAnalysis.endsByDraining(type, orPolls);
   }
 
   /** Called when the code starts a wait or a side effect, and so has decided not to end. */
@@ -123,7 +123,7 @@ final class LastTurn {
       if (isDeciding(branch)) {
         overdueMs = dueMs;
       }
-      if (tracks(branch) && !endsByDraining()) {
+      if (tracks(branch) && !endsByDraining(false)) {
         keepOrder(branch);
       }
     }
@@ -173,7 +173,7 @@ final class LastTurn {
   }
 
   void onEmptyPoll(Branch branch, String signal) {
-    if (tracks(branch) && (overdueMs == RunHead.NEVER || endsByDraining())) {
+    if (tracks(branch) && (overdueMs == RunHead.NEVER || endsByDraining(true))) {
       onMissed(branch, signal);
     }
   }
@@ -189,7 +189,7 @@ final class LastTurn {
 
   /** Called after a received signal. Later messages overtake it only for a drain loop. */
   void onReceived(Branch branch) {
-    if (!branch.scope().handledNames().isEmpty() && endsByDraining()) {
+    if (!branch.scope().handledNames().isEmpty() && endsByDraining(false)) {
       onResumed(branch);
     }
   }

@@ -24,6 +24,9 @@ public final class UpdateHold {
   /** Cleanup that sleeps this often is polling for a condition. */
   static final int POLLING_SLEEPS = 100;
 
+  /** A block that takes this many steps is a fallback or a loop, and must not starve updates. */
+  private static final int MAX_STEPS = 100;
+
   /** What the hold needs from a branch. */
   public interface Code {
     /** Whether the code is shielded or cancelled. */
@@ -53,6 +56,9 @@ public final class UpdateHold {
   /** How often cleanup has slept since the hold began. */
   @GuardedByRun private int sleeps;
 
+  /** How many steps the blocks have taken since the hold began. */
+  @GuardedByRun private int steps;
+
   private volatile boolean isNeeded;
   private volatile boolean isActive;
 
@@ -80,7 +86,10 @@ public final class UpdateHold {
   public void onStep(Code branch, boolean isInBlock) {
     if (isCooperative && (isInBlock || isNeeded)) {
       try (ShortLock _ = host.hold()) {
-        if (isInBlock ? inBlocks.add(branch) : inBlocks.remove(branch)) {
+        if (isInBlock && ++steps >= MAX_STEPS) {
+          inBlocks.clear();
+          onChanged(branch);
+        } else if (isInBlock ? inBlocks.add(branch) : inBlocks.remove(branch)) {
           onChanged(branch);
         }
       }
@@ -154,6 +163,7 @@ public final class UpdateHold {
     isNeeded = !unwinding.isEmpty() || !inBlocks.isEmpty() || decidedJoins > 0;
     isActive = isNeeded && messageWaits == 0;
     sleeps = isNeeded ? sleeps : 0;
+    steps = inBlocks.isEmpty() ? 0 : steps;
 
     if (wasActive && !isActive) {
       caller.wakeDispatchers();

@@ -491,10 +491,20 @@ public final class StateLint {
 
   private void checkLateWork() {
     StateRules exact = new StateRules(exactTrace);
-    Set<Target> drained = new HashSet<>(exactTrace.drainLoops.drainedLast());
+    Set<Target> drained = exactTrace.drainLoops.drainedLast();
+    // The run's end cancels a handler in an untimed await, and reports that.
+    List<StateEvent> handlers =
+        exact
+            .select(each -> each.context().isHandler() && !exactTrace.untimedAwaits.contains(each))
+            .toList();
+    if (exact.any(Kind.HANDLERS_FINISHED)
+        || changesAfterWaits(handlers)
+            .anyMatch(each -> exactTrace.drainLoops.isAwaited(each.target()))) {
+      return;
+    }
     // A handler that awaits free space resumes before the queue is empty.
-    drained.removeAll(
-        exact.targets(each -> each.context().isHandler() && each.context().inCondition()));
+    Set<Target> awaited =
+        exact.targets(each -> each.context().isHandler() && each.context().inCondition());
     boolean returns =
         exact
             .select(each -> each.context().role() == Role.MAIN)
@@ -503,9 +513,9 @@ public final class StateLint {
             .anyMatch(ReturnInstruction.class::isInstance);
     report(
         Rule.REPLICATED,
-        changesAfterWaits(exact.select(each -> each.context().isHandler()).toList())
-            .filter(each -> drained.contains(each.target()))
-            .filter(_ -> returns && !exact.any(Kind.HANDLERS_FINISHED)),
+        changesAfterWaits(handlers)
+            .filter(each -> drained.contains(each.target()) && !awaited.contains(each.target()))
+            .filter(_ -> returns),
         _ -> "a handler waits, and then adds work for a loop",
         "the loop may have ended by then; leave it only if Workflow.handlersFinished() is true too");
   }
