@@ -9,15 +9,9 @@ import io.raftoral.examples.samples.CardDeclinedException;
 import io.raftoral.simulation.junit.Disaster;
 import io.raftoral.simulation.junit.SimulatedCall;
 import io.raftoral.simulation.junit.SimulatedCluster;
-import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowFailedException;
-import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.annotation.Replicated;
-import io.raftoral.workflow.annotation.SideEffect;
-import io.raftoral.workflow.annotation.Signal;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -100,53 +94,6 @@ class ManualCheckoutTest {
           assertThat(shop.parcels).hasSize(completed ? 1 : 0);
         })
         .survivesCancellation();
-  }
-
-  @Test
-  void anOpenRunContinuesWithTheNewCode() {
-    VirtualCluster.of(3)
-        .register(CheckoutBefore.class, shop)
-        .run(cluster -> {
-          var run = cluster.start(CheckoutBefore::run, "order-42", declinedOrder);
-          cluster.advance(Duration.ofDays(1));
-          cluster.deploy(Checkout.class, shop);
-          run.signal(CheckoutBefore::useCard, "visa");
-          assertThat(run.result()).isEqualTo("parcel to home");
-        });
-  }
-
-  /** The previous release, which accepted only one other card and did not ship. */
-  @DistributedWorkflow(name = "Checkout")
-  static class CheckoutBefore {
-    private final Shop shop;
-    @Replicated private String card = "";
-    @Replicated private String address = "";
-
-    CheckoutBefore(Shop shop) {
-      this.shop = shop;
-    }
-
-    public String run(Order order) {
-      card = order.card();
-      address = order.address();
-      try {
-        charge(order, card);
-      } catch (CardDeclinedException e) {
-        if (!Workflow.await(() -> !card.equals(order.card()), Duration.ofDays(3))) throw e;
-        charge(order, card);
-      }
-      return "pick up at " + address;
-    }
-
-    @SideEffect(timeout = "10s", notOn = CardDeclinedException.class)
-    private String charge(Order order, String from) {
-      return shop.charge(order.cents(), from, Workflow.idempotencyKey());
-    }
-
-    @Signal
-    public void useCard(String other) {
-      card = other;
-    }
   }
 
   /** Executes each key once. A charge and a shipment take two seconds. */

@@ -217,8 +217,8 @@ public record Schedule(
       return copyWith(draft -> draft.waiting = newValue);
     }
 
-    private Progress copyWith(Consumer<Draft> change) {
-      Draft draft = new Draft();
+    private Progress copyWith(Consumer<ProgressDraft> change) {
+      ProgressDraft draft = new ProgressDraft();
       change.accept(draft);
       return new Progress(
           draft.paused,
@@ -235,7 +235,7 @@ public record Schedule(
     }
 
     /** A mutable copy of the components, so that a change names only those that differ. */
-    private final class Draft {
+    private final class ProgressDraft {
       boolean paused = Progress.this.paused;
       long nextMs = Progress.this.nextMs;
       int version = Progress.this.version;

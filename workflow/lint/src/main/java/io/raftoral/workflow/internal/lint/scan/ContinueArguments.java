@@ -253,9 +253,11 @@ final class ContinueArguments {
     for (CodeElement each : flow.code) {
       if (each instanceof LocalVariableType variable
           && variable.slot() == slot
-          && isIn(variable.startScope(), variable.endScope())
-          && asArray(variable.signatureSymbol()).orElse(null) instanceof ClassDesc array) {
-        return array;
+          && isIn(variable.startScope(), variable.endScope())) {
+        Optional<ClassDesc> array = asArray(variable.signatureSymbol());
+        if (array.isPresent()) {
+          return array.get();
+        }
       }
     }
     for (CodeElement each : flow.code) {
