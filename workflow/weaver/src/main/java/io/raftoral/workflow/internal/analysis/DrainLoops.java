@@ -16,7 +16,6 @@ import java.util.stream.Collectors;
  * whether to go on. An example is {@code while (!work.isEmpty()) process(work.remove())}.
  */
 public final class DrainLoops {
-  /** Stands for the signals that a loop polls for. */
   static final Target INBOX = new Target(Storage.LOCAL, "the inbox");
 
   private final List<StateEvent> events;
@@ -50,8 +49,9 @@ public final class DrainLoops {
       for (StateEvent each : body) {
         if (each.kind() == Kind.POLL) {
           ends.put(INBOX, last);
-        } else if (each.changes() && tested.get(each.target()) instanceof Integer read) {
-          if (waits || !isChangedBefore(Math.min(start, read), each.target())) {
+        } else if (each.changes() && tested.containsKey(each.target())) {
+          int firstTest = Math.min(start, tested.getOrDefault(each.target(), start));
+          if (waits || !isChangedBefore(firstTest, each.target())) {
             ends.put(each.target(), last);
           }
         }
