@@ -266,6 +266,52 @@ class LateMessageTest {
     assertOutcome(VirtualCluster.of(3).register(RefundsLosers.class), "1", RunWarning.LATE_MESSAGE);
   }
 
+  @DistributedWorkflow(name = "w")
+  public static class ExtendedByFlag extends Busy {
+    private int best;
+    private boolean extended;
+
+    public String run() {
+      do {
+        extended = false;
+        Workflow.sleep(ofSeconds(10));
+      } while (extended);
+      return "" + best;
+    }
+
+    @Signal
+    public void add(int bid) {
+      best = bid;
+      extended = bid > 1;
+    }
+  }
+
+  @DistributedWorkflow(name = "w")
+  public static class ExtendedByCount extends Busy {
+    @Replicated int best;
+    @Replicated int rounds = 1;
+
+    public String run() {
+      while (rounds > 0) {
+        rounds--;
+        Workflow.sleep(ofSeconds(10));
+      }
+      return "" + best;
+    }
+
+    @Signal
+    public void add(int bid) {
+      best = bid;
+      rounds += bid - 1;
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {ExtendedByFlag.class, ExtendedByCount.class})
+  void aLateMessageCannotExtendALoopThatOnlyWaits(Class<?> workflow) {
+    assertOutcome(VirtualCluster.of(3).register(workflow), "1", RunWarning.LATE_MESSAGE);
+  }
+
   @Test
   void aCountdownThatPollsForAnotherSignalIsFinalForHandlers() {
     assertOutcome(

@@ -43,13 +43,14 @@ public final class DrainLoops {
     testedByLoops.addAll(tested.keySet());
     List<StateEvent> body = events.subList(start, events.size());
     if (body.stream().anyMatch(StateEvent::yields)) {
+      boolean works = body.stream().anyMatch(each -> isWork(each, tested.keySet()));
       int last = events.size() - 1;
       boolean waits = body.stream().anyMatch(each -> each.kind() == Kind.WAIT);
       ends.replaceAll((_, end) -> end >= start ? last : end);
       for (StateEvent each : body) {
         if (each.kind() == Kind.POLL) {
           ends.put(INBOX, last);
-        } else if (each.changes() && tested.containsKey(each.target())) {
+        } else if (works && each.changes() && tested.containsKey(each.target())) {
           int firstTest = Math.min(start, tested.getOrDefault(each.target(), start));
           if (waits || !isChangedBefore(firstTest, each.target())) {
             ends.put(each.target(), last);
@@ -57,6 +58,13 @@ public final class DrainLoops {
         }
       }
     }
+  }
+
+  /** A loop that only waits, and assigns its own flag or counter, is an extensible deadline. */
+  private static boolean isWork(StateEvent event, Set<Target> tested) {
+    return event.assigns()
+        ? !tested.contains(event.target())
+        : event.changes() || (event.yields() && event.kind() != Kind.WAIT);
   }
 
   /** An auction takes its winner directly after the deadline, and only then refunds the rest. */
