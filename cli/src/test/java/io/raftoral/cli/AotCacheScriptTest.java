@@ -3,6 +3,7 @@ package io.raftoral.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Objects;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -96,7 +97,7 @@ class AotCacheScriptTest {
   @ParameterizedTest
   @ValueSource(strings = {"rwxrwxr-x", "rwxr-xrwx"})
   void aCacheThatOthersCanChangeIsNotUsed(String permissions) throws Exception {
-    for (Path each = Path.of(cache()); !each.equals(lib); each = each.getParent()) {
+    for (Path each = Path.of(cache()); !each.equals(lib); each = Objects.requireNonNull(each.getParent())) {
       var before = Files.getPosixFilePermissions(each);
       Files.setPosixFilePermissions(each, PosixFilePermissions.fromString(permissions));
       assertThat(cache()).as(each.toString()).isEmpty();

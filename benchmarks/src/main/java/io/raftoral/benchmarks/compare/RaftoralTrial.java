@@ -31,10 +31,11 @@ final class RaftoralTrial {
   /** For assignments only, which would otherwise fill the disk during a long warm-up. */
   private static final Duration RETENTION = Duration.ofSeconds(20);
 
-  private static final Consumer<NodeBuilder> DEFAULTS = _ -> {};
-  private static final Consumer<NodeBuilder> EVERY_NODE = node -> node.owners(Owners.EVERY_NODE);
-
   private RaftoralTrial() {}
+
+  private static void everyNode(NodeBuilder node) {
+    node.owners(Owners.EVERY_NODE);
+  }
 
   public static void main(String[] arguments) {
     Trial.main(arguments, RaftoralTrial::start);
@@ -44,14 +45,14 @@ final class RaftoralTrial {
     return switch (plan.variant()) {
       case "assign-steps" ->
           cluster(plan, steps(plan, Kind.ASSIGN), node -> node.retention(RETENTION));
-      case "effects" -> cluster(plan, steps(plan, Kind.EFFECT), DEFAULTS);
-      case Trial.EVERY_NODE -> cluster(plan, steps(plan, Kind.EFFECT), EVERY_NODE);
+      case "effects" -> cluster(plan, steps(plan, Kind.EFFECT), _ -> {});
+      case Trial.EVERY_NODE -> cluster(plan, steps(plan, Kind.EFFECT), RaftoralTrial::everyNode);
       case "segments" ->
           cluster(plan, steps(plan, Kind.EFFECT), node -> node.logStore(LogStoreType.SEGMENTS));
-      case "orders" -> orders(plan, NODES, DEFAULTS, EngineCluster::client);
-      case "orders-every-node" -> orders(plan, NODES, EVERY_NODE, EngineCluster::client);
-      case "orders-single" -> orders(plan, 1, DEFAULTS, EngineCluster::client);
-      case "orders-remote" -> orders(plan, 1, DEFAULTS, EngineCluster::connect);
+      case "orders" -> orders(plan, NODES, _ -> {}, EngineCluster::client);
+      case "orders-every-node" -> orders(plan, NODES, RaftoralTrial::everyNode, EngineCluster::client);
+      case "orders-single" -> orders(plan, 1, _ -> {}, EngineCluster::client);
+      case "orders-remote" -> orders(plan, 1, _ -> {}, EngineCluster::connect);
       case Trial.WORKERS -> withWorker(plan);
       case Trial.INTO_QUEUE -> queue(plan, false);
       case Trial.THROUGH_QUEUE -> queue(plan, true);
@@ -99,7 +100,7 @@ final class RaftoralTrial {
               }
               return steps;
             });
-    WorkflowLoad workflows = cluster(plan, type, DEFAULTS);
+    WorkflowLoad workflows = cluster(plan, type, _ -> {});
     RaftoralClient client = workflows.connect();
     SampleOrders values = new SampleOrders(plan.valueBytes());
     client

@@ -71,8 +71,7 @@ final class HttpFeatureClient implements FeatureClient {
   }
 
   private void start(String id, String input, String more) {
-    String body = "{\"type\": \"%s\", \"id\": \"%s\", \"input\": %s%s}";
-    post("/runs", body.formatted(FeatureWorkflow.TYPE, id, input, more));
+    post("/runs", "{\"type\": \"%s\", \"id\": \"%s\", \"input\": %s%s}".formatted(FeatureWorkflow.TYPE, id, input, more));
   }
 
   @Override
@@ -148,8 +147,7 @@ final class HttpFeatureClient implements FeatureClient {
   @Override
   public void backfill(String schedule, String input, Instant from, Instant before) {
     String path = "/schedules/" + schedule;
-    String body = "{\"type\": \"%s\", \"input\": %s, \"everyMs\": 86400000}";
-    send("PUT", path, body.formatted(FeatureWorkflow.TYPE, input));
+    send("PUT", path, "{\"type\": \"%s\", \"input\": %s, \"everyMs\": 86400000}".formatted(FeatureWorkflow.TYPE, input));
     post(path + "/backfill", "{\"from\": \"%s\", \"before\": \"%s\"}".formatted(from, before));
   }
 

@@ -60,6 +60,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.json.JsonMapper;
 
 /** A replicated collection records its changes, and every reader still gets its whole contents. */
+@SuppressWarnings("ModifiedButNotUsed") // the tests read the collections from the journal
 class CollectionChangesTest {
   private static final Envelopes ENCRYPTED =
       Envelopes.of(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32])));
@@ -285,7 +286,7 @@ class CollectionChangesTest {
           expected.forEach((name, value) -> {
             assertThat(query(cluster, envelopes, node, name)).isEqualTo(json(value));
             assertThat(watch(cluster, envelopes, name, Change.LATEST)).containsExactly(json(value));
-            String described = cluster.three.variables(node, "w").get(name);
+            String described = Objects.requireNonNull(cluster.three.variables(node, "w").get(name));
             if (values != Values.LARGE) {
               assertThat(Envelopes.isSealed(described)).isEqualTo(values == Values.ENCRYPTED);
               assertThat(envelopes.show(described)).isEqualTo(json(value));
@@ -298,9 +299,9 @@ class CollectionChangesTest {
           operations,
           list,
           map,
-          () -> expected.forEach((name, value) -> states.get(name).add(json(value))));
+          () -> expected.forEach((name, value) -> Objects.requireNonNull(states.get(name)).add(json(value))));
       cluster.signal("w", "change", "" + operations);
-      Scenarios.make(Scenarios.Trouble.values()[random.nextInt(4)], cluster.three);
+      Scenarios.make(List.of(Scenarios.Trouble.values()).get(random.nextInt(4)), cluster.three);
       cluster.three.advance(5_000);
       check.run();
     }
@@ -314,7 +315,7 @@ class CollectionChangesTest {
 
     cluster.signal("w", "close", "''");
     check.run();
-    assertThat(envelopes.show(cluster.describe("w").result()))
+    assertThat(envelopes.show(Objects.requireNonNull(cluster.describe("w").result())))
         .isEqualTo(json(list.hashCode() + " " + map.hashCode()));
     cluster.assertNeverBlocked();
     assertThat(cluster.describe("w").divergences()).isEmpty();
@@ -360,7 +361,7 @@ class CollectionChangesTest {
     Scenarios.make(Scenarios.Trouble.ALL_RESTART, cluster.three);
     assertThat(query(cluster, Envelopes.NONE, 2, "list")).hasSize(1 + 14 * size);
     cluster.signal("w", "go", "''");
-    assertThat(cluster.describe("w").result()).isEqualTo("\"1 " + size + "\"");
+    assertThat(Objects.requireNonNull(cluster.describe("w").result())).isEqualTo("\"1 " + size + "\"");
     assertThat(reader(cluster).warnings(Objects.requireNonNull(reader(cluster).info("w"))))
         .isEmpty();
     return new long[] {
@@ -406,7 +407,7 @@ class CollectionChangesTest {
           return "";
         });
     StateReader reader = reader(cluster);
-    var map = reader.variables(Objects.requireNonNull(reader.info("w"))).get("map");
+    var map = Objects.requireNonNull(reader.variables(Objects.requireNonNull(reader.info("w"))).get("map"));
     assertThat(map.parts().get()).hasSizeLessThan(40);
     assertThat(journal(cluster))
         .filteredOn(CollectionChangesTest::isChange)
@@ -539,7 +540,7 @@ class CollectionChangesTest {
               + " "
               + list.size();
         });
-    assertThat(cluster.describe("w").result()).isEqualTo("\"21 IllegalStateException 22\"");
+    assertThat(Objects.requireNonNull(cluster.describe("w").result())).isEqualTo("\"21 IllegalStateException 22\"");
   }
 
   @Test
@@ -581,7 +582,7 @@ class CollectionChangesTest {
     cluster.start("w", "''");
     Scenarios.make(Scenarios.Trouble.ALL_RESTART, cluster.three);
     cluster.signal("w", "go", "''");
-    assertThat(cluster.describe("w").result()).isEqualTo("\"34\"");
+    assertThat(Objects.requireNonNull(cluster.describe("w").result())).isEqualTo("\"34\"");
     assertThat(query(cluster, Envelopes.NONE, 2, "list")).hasSize(1024);
   }
 
@@ -600,7 +601,7 @@ class CollectionChangesTest {
     assertThat(journal(cluster).get(50)).matches(CollectionChangesTest::isChange);
     cluster.deploy(appending(i -> i == 50 ? "other" : "item " + i));
     cluster.signal("w", "go", "1");
-    assertThat(cluster.describe("w").result()).isNull();
+    assertThat(Objects.requireNonNull(cluster.describe("w").result())).isNull();
     assertThat(cluster.problems("w"))
         .anyMatch(problem -> problem != null && problem.contains("item 50"));
   }
@@ -619,7 +620,7 @@ class CollectionChangesTest {
         }));
     cluster.signal("w", "go", "7");
     cluster.assertNeverBlocked();
-    assertThat(cluster.describe("w").result()).isEqualTo("\"61\"");
+    assertThat(Objects.requireNonNull(cluster.describe("w").result())).isEqualTo("\"61\"");
     assertThat(query(cluster, Envelopes.NONE, 2, "list"))
         .contains("{\"id\":59")
         .endsWith("{\"id\":7,\"text\":\"\"}]");
