@@ -74,7 +74,8 @@ final class SentStartTable {
       List<Sent> page = new ArrayList<>();
       try (ResultSet row = select.executeQuery()) {
         while (row.next()) {
-          page.add(new Sent(row.getLong(6), row.getString(7), row.getLong(8), StartTable.row(row)));
+          page.add(
+              new Sent(row.getLong(6), row.getString(7), row.getLong(8), StartTable.row(row, null)));
         }
       }
       return page;

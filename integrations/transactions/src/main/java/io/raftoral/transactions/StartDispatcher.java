@@ -13,8 +13,10 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -275,7 +277,14 @@ public final class StartDispatcher implements AutoCloseable {
     List<StartTable.Row> laterStarts =
         new ArrayList<>(StartTable.startsOfSignals(connection, ownRows, rows));
     laterStarts.removeAll(rows);
-    List<SendResult> results = sendAll(rows, laterStarts);
+    Set<StartTable.Row> held = new HashSet<>();
+    for (StartTable.Row start : laterStarts) {
+      String key = start.queueKey();
+      if (key != null && !StartTable.nextOfKey(connection, ownRows, key).equals(start.id())) {
+        held.add(start);
+      }
+    }
+    List<SendResult> results = sendAll(rows, laterStarts, held);
     List<SendResult> started = new ArrayList<>();
     boolean hasFailed = false;
     for (SendResult result : results) {
@@ -303,7 +312,8 @@ public final class StartDispatcher implements AutoCloseable {
   }
 
   /** Sends the rows of each workflow in order, and those of different workflows in parallel. */
-  private List<SendResult> sendAll(List<StartTable.Row> rows, List<StartTable.Row> laterStarts) {
+  private List<SendResult> sendAll(
+      List<StartTable.Row> rows, List<StartTable.Row> laterStarts, Set<StartTable.Row> held) {
     // Runs at most once, and only for a batch that reuses an ID.
     FutureTask<Long> firstLostRun = new FutureTask<>(this::firstLostRun);
     List<Future<List<SendResult>>> sent = new ArrayList<>();
@@ -311,12 +321,12 @@ public final class StartDispatcher implements AutoCloseable {
     for (List<StartTable.Row> ofWorkflow :
         rows.stream().collect(Collectors.groupingBy(StartTable.Row::workflowId)).values()) {
       if (simulation != null) {
-        results.addAll(sendInOrder(ofWorkflow, laterStarts, firstLostRun));
+        results.addAll(sendInOrder(ofWorkflow, laterStarts, held, firstLostRun));
       } else {
         sent.add(
             senders.submit(() ->
                 ScopedValue.where(OutboxGate.BYPASS, true)
-                    .call(() -> sendInOrder(ofWorkflow, laterStarts, firstLostRun))));
+                    .call(() -> sendInOrder(ofWorkflow, laterStarts, held, firstLostRun))));
       }
     }
     sent.forEach(each -> results.addAll(awaitResult(each)));
@@ -327,9 +337,13 @@ public final class StartDispatcher implements AutoCloseable {
    * Stops at a row that will be retried. Only a start passes the signals that wait for it.
    *
    * @param laterStarts the starts beyond the batch, which are sent only for such signals
+   * @param held those of them that wait for an earlier start with their concurrency key
    */
   private List<SendResult> sendInOrder(
-      List<StartTable.Row> rows, List<StartTable.Row> laterStarts, FutureTask<Long> firstLostRun) {
+      List<StartTable.Row> rows,
+      List<StartTable.Row> laterStarts,
+      Set<StartTable.Row> held,
+      FutureTask<Long> firstLostRun) {
     String id = rows.getFirst().workflowId();
     List<StartTable.Row> starts = new ArrayList<>(rows);
     starts.addAll(laterStarts);
@@ -348,6 +362,8 @@ public final class StartDispatcher implements AutoCloseable {
           // Otherwise the start would make the signal due again at once.
           results.add(new SendResult(starts.getFirst(), 0, result.problem()));
         }
+      } else if (held.contains(starts.getFirst())) {
+        results.add(new SendResult(row, 0, result.problem()));
       } else {
         StartTable.Row start = starts.removeFirst();
         unsent.remove(start);

@@ -51,8 +51,8 @@ final class StartTable {
 
   /** Signals have their own table, because a dispatcher of 0.10.0 would take them for starts. */
   private enum Table {
-    STARTS("raftoral_starts", "workflow_type", "input"),
-    SIGNALS("raftoral_signals", "''", "''");
+    STARTS("raftoral_starts", "workflow_type", "input", "queue_key"),
+    SIGNALS("raftoral_signals", "''", "''", "NULL");
 
     final String sql;
     final String type;
@@ -60,11 +60,12 @@ final class StartTable {
     /** Selects a {@link Row}. */
     final String select;
 
-    Table(String sql, String type, String input) {
+    Table(String sql, String type, String input, String queueKey) {
       this.sql = sql;
       this.type = type;
       select =
-          "SELECT id, workflow_id, " + type + ", " + input + ", options, created_ms FROM " + sql;
+          "SELECT id, workflow_id, %s, %s, options, created_ms, %s FROM %s"
+              .formatted(type, input, queueKey, sql);
     }
 
     static Table of(String type) {
@@ -84,6 +85,7 @@ final class StartTable {
    *
    * @param type empty for a signal, which {@code options} then has
    * @param storedOptions its serialized options, null for the default
+   * @param queueKey a digest of its queue and concurrency key; null if it has none
    */
   record Row(
       String id,
@@ -91,7 +93,8 @@ final class StartTable {
       String type,
       String input,
       @Nullable String storedOptions,
-      long createdMs) {
+      long createdMs,
+      @Nullable String queueKey) {
     /** Parses the options lazily, so that a row from a newer release cannot block the others. */
     StartOptions options() {
       return StartTable.options(storedOptions, id);
@@ -198,7 +201,7 @@ final class StartTable {
             "INSERT INTO "
                 + Table.of(type).sql
                 + " (id, workflow_id, options, created_ms, due_ms, cluster_name, cluster_id"
-                + (isSignal ? ") VALUES (" : ", workflow_type, input) VALUES (?, ?, ")
+                + (isSignal ? ") VALUES (" : ", workflow_type, input, queue_key) VALUES (?, ?, ?, ")
                 + "?, ?, ?, ?, ?, ?, ?)")) {
       String id = nextId(System.currentTimeMillis());
       insert.setString(1, id);
@@ -215,9 +218,18 @@ final class StartTable {
       if (!isSignal) {
         insert.setString(8, type);
         insert.setString(9, envelopes.seal(input));
+        insert.setString(10, queueKey(options.queue()));
       }
       insert.executeUpdate();
     }
+  }
+
+  private static @Nullable String queueKey(@Nullable QueueEntry entry) {
+    if (entry == null || entry.key().isEmpty()) {
+      return null;
+    }
+    String both = entry.queue().length() + ":" + entry.queue() + entry.key();
+    return UUID.nameUUIDFromBytes(both.getBytes(StandardCharsets.UTF_8)).toString();
   }
 
   /** Adds the request ID, unless the workflow ID is enough to deduplicate the start. */
@@ -262,18 +274,20 @@ final class StartTable {
 
   /**
    * Locks the rows to send next, in the order of their insertion. A row is taken only together with
-   * all earlier pending rows of its workflow, so no other dispatcher can overtake it.
+   * all earlier pending rows of its workflow, so no other dispatcher can overtake it. A start also
+   * waits until the earlier ones with its concurrency key have been sent.
    */
   static List<Row> due(Connection connection, StartOutbox.Filter filter, int limit, long nowMs)
       throws SQLException {
     Map<String, Row> firstRows = new HashMap<>();
     StartOutbox.Filter first = filter;
     for (Table table : Table.values()) {
-      first = first.and(noEarlierRow(table, filter), filter.parameters());
+      first = first.and(noEarlierRow(table, "r", "workflow_id", filter), filter.parameters());
     }
     String order = " ORDER BY due_ms LIMIT " + limit;
     for (Table table : Table.values()) {
-      lock(connection, table, first.and("due_ms <= ?", List.of(nowMs)), order)
+      StartOutbox.Filter due = first.and("due_ms <= ?", List.of(nowMs));
+      lock(connection, table, inTurn(table, due, filter), order)
           .forEach(row -> firstRows.put(row.id(), row));
     }
     // A postponed signal may be waiting for a start that is due.
@@ -284,7 +298,12 @@ final class StartTable {
                 + filter.sql()
                 + ")",
             concat(List.of(nowMs, NEVER, nowMs), filter.parameters()));
-    lock(connection, Table.SIGNALS, awaitsStart, order)
+    String noHeldStart =
+        "NOT EXISTS (SELECT 1 FROM raftoral_starts s WHERE s.workflow_id = r.workflow_id"
+            + " AND s.failed_ms IS NULL AND NOT "
+            + firstOfKey("s", filter)
+            + ")";
+    lock(connection, Table.SIGNALS, awaitsStart.and(noHeldStart, filter.parameters()), order)
         .forEach(row -> firstRows.put(row.id(), row));
     List<String> workflowIds = firstRows.values().stream().map(Row::workflowId).toList();
     List<Row> rows = new ArrayList<>();
@@ -292,7 +311,7 @@ final class StartTable {
     for (Pending next : pending(connection, filter, workflowIds, 2 * limit)) {
       if (!interrupted.contains(next.workflowId())) {
         Row row = firstRows.get(next.id());
-        row = row == null ? find(connection, next, LOCK) : row;
+        row = row == null ? lock(connection, next, filter) : row;
         if (row == null) {
           interrupted.add(next.workflowId());
         } else {
@@ -301,6 +320,17 @@ final class StartTable {
       }
     }
     return rows;
+  }
+
+  /** Returns the ID of the first pending start with a key, or an empty string. */
+  static String nextOfKey(Connection connection, StartOutbox.Filter filter, String queueKey)
+      throws SQLException {
+    StartOutbox.Filter ofKey = filter.and("queue_key = ? AND failed_ms IS NULL", List.of(queueKey));
+    String sql =
+        "SELECT id FROM raftoral_starts WHERE %s ORDER BY queue_key, inserted, id LIMIT 1"
+            .formatted(ofKey.sql());
+    List<String> ids = select(connection, sql, ofKey.parameters(), row -> row.getString(1));
+    return ids.isEmpty() ? "" : ids.getFirst();
   }
 
   /** Locks the first pending start of each signal's workflow, however many rows precede it. */
@@ -314,24 +344,44 @@ final class StartTable {
         filter
             .and(
                 "failed_ms IS NULL AND workflow_id IN (?" + ", ?".repeat(ids.size() - 1) + ")", ids)
-            .and(noEarlierRow(Table.STARTS, filter), filter.parameters());
+            .and(noEarlierRow(Table.STARTS, "r", "workflow_id", filter), filter.parameters());
     return lock(connection, Table.STARTS, starts, "");
   }
 
-  private static String noEarlierRow(Table table, StartOutbox.Filter filter) {
-    return "NOT EXISTS (SELECT 1 FROM "
-        + table.sql
-        + " e WHERE e.workflow_id = r.workflow_id AND e.inserted <= r.inserted"
-        + " AND (e.inserted < r.inserted OR e.id < r.id) AND e.failed_ms IS NULL AND "
-        + filter.sql()
-        + ")";
+  /** Leaves out the starts that wait for an earlier one with their concurrency key. */
+  private static StartOutbox.Filter inTurn(
+      Table table, StartOutbox.Filter rows, StartOutbox.Filter filter) {
+    return table == Table.STARTS ? rows.and(firstOfKey("r", filter), filter.parameters()) : rows;
+  }
+
+  private static String firstOfKey(String alias, StartOutbox.Filter filter) {
+    return "(%s.queue_key IS NULL OR %s)"
+        .formatted(alias, noEarlierRow(Table.STARTS, alias, "queue_key", filter));
+  }
+
+  private static String noEarlierRow(
+      Table table, String alias, String column, StartOutbox.Filter filter) {
+    return """
+    NOT EXISTS (SELECT 1 FROM %1$s e WHERE e.%3$s = %2$s.%3$s AND e.inserted <= %2$s.inserted
+    AND (e.inserted < %2$s.inserted OR e.id < %2$s.id) AND e.failed_ms IS NULL AND %4$s)
+    """
+        .formatted(table.sql, alias, column, filter.sql());
+  }
+
+  private static @Nullable Row lock(Connection connection, Pending row, StartOutbox.Filter filter)
+      throws SQLException {
+    Table table = Table.of(row.type());
+    StartOutbox.Filter byId =
+        new StartOutbox.Filter("id = ? AND failed_ms IS NULL", List.of(row.id()));
+    List<Row> found = lock(connection, table, inTurn(table, byId, filter), "");
+    return found.isEmpty() ? null : found.getFirst();
   }
 
   private static List<Row> lock(
       Connection connection, Table table, StartOutbox.Filter filter, String order)
       throws SQLException {
     String sql = table.select + " r WHERE " + filter.sql() + order + LOCK;
-    return select(connection, sql, filter.parameters(), StartTable::row);
+    return select(connection, sql, filter.parameters(), row -> row(row, row.getString(7)));
   }
 
   /** Returns the first pending rows of some workflows, in the order of their insertion. */
@@ -357,25 +407,21 @@ final class StartTable {
 
   /** Returns null if the row has been sent, or has failed. */
   static @Nullable Row find(Connection connection, Pending row) throws SQLException {
-    return find(connection, row, "");
-  }
-
-  private static @Nullable Row find(Connection connection, Pending row, String lock)
-      throws SQLException {
-    String sql = Table.of(row.type()).select + " WHERE id = ? AND failed_ms IS NULL" + lock;
-    List<Row> found = select(connection, sql, List.of(row.id()), StartTable::row);
+    String sql = Table.of(row.type()).select + " WHERE id = ? AND failed_ms IS NULL";
+    List<Row> found = select(connection, sql, List.of(row.id()), each -> row(each, each.getString(7)));
     return found.isEmpty() ? null : found.getFirst();
   }
 
   /** Reads the first six columns. */
-  static Row row(ResultSet columns) throws SQLException {
+  static Row row(ResultSet columns, @Nullable String queueKey) throws SQLException {
     return new Row(
         columns.getString(1),
         columns.getString(2),
         columns.getString(3),
         columns.getString(4),
         columns.getString(5),
-        columns.getLong(6));
+        columns.getLong(6),
+        queueKey);
   }
 
   private static StartOptions options(@Nullable String json, String id) {

@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  * where the outbox or this process's node shows that. Otherwise it is kept as {@linkplain
  * Transactions#failedStarts failed}.
  *
- * <p>Different workflows are sent in parallel, so a queue may order them differently from their
- * commits. A start waits in the table while its queue is full or draining, and fails permanently if
- * its deduplication key is in use. A start whose signal exceeds the size limit commits with a
- * warning, and fails later unless the cluster has a higher limit or a payload store.
+ * <p>Starts that share a queue and a concurrency key are sent in order too, and others in parallel.
+ * A start waits in the table while its queue is full or draining, and fails permanently if its
+ * deduplication key is in use. A start whose signal exceeds the size limit commits with a warning,
+ * and fails later unless the cluster has a higher limit or a payload store.
  *
  * <p>A request ID deduplicates a start across transactions, clients and the HTTP API, and counts as
  * one of its headers. Client interceptors do not see the caller's context.

@@ -1,9 +1,11 @@
--- Migration 5: signals, and the order in which a workflow's rows were inserted.
+-- Migration 5: signals, and the order in which the rows of a workflow or a concurrency key were inserted.
 -- Older releases keep working, and leave the signals to newer dispatchers.
 CREATE SEQUENCE IF NOT EXISTS raftoral_inserted;
 ALTER TABLE raftoral_starts ADD COLUMN inserted bigint DEFAULT 0 NOT NULL;
 ALTER TABLE raftoral_starts ALTER COLUMN inserted SET DEFAULT NEXT VALUE FOR raftoral_inserted;
 CREATE INDEX raftoral_starts_workflow ON raftoral_starts (workflow_id, inserted);
+ALTER TABLE raftoral_starts ADD COLUMN queue_key varchar(36);
+CREATE INDEX raftoral_starts_queue_key ON raftoral_starts (queue_key, inserted, id);
 
 CREATE TABLE raftoral_signals (
   id             varchar(36)   NOT NULL PRIMARY KEY,

@@ -1,7 +1,9 @@
--- Migration 5: signals, and the order in which a workflow's rows were inserted.
+-- Migration 5: signals, and the order in which the rows of a workflow or a concurrency key were inserted.
 -- Older releases keep working, and leave the signals to newer dispatchers.
 ALTER TABLE raftoral_starts ADD COLUMN inserted timestamp(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6);
 CREATE INDEX raftoral_starts_workflow ON raftoral_starts (workflow_id, inserted);
+ALTER TABLE raftoral_starts ADD COLUMN queue_key varchar(36);
+CREATE INDEX raftoral_starts_queue_key ON raftoral_starts (queue_key, inserted, id);
 
 CREATE TABLE raftoral_signals (
   id             varchar(36)   NOT NULL PRIMARY KEY,

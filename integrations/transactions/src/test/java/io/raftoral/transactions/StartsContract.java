@@ -23,6 +23,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunFilter;
+import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowType;
@@ -39,6 +40,8 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -640,6 +643,73 @@ abstract class StartsContract {
         StartDispatcher _ = Transactions.of(source()).dispatch(client)) {
       assertThat(workflows).map(this::dispatchAndCollect).containsOnly(numbers.toString());
     }
+  }
+
+  private static StartOptions keyed(String queue, String key) {
+    return StartOptions.DEFAULT.withQueue(QueueEntry.in(queue).withKey(key));
+  }
+
+  private List<String> idsInOrderOfAcceptance(String prefix) {
+    return client.stream(RunFilter.ALL)
+        .filter(run -> run.workflowId().startsWith(prefix))
+        .sorted(Comparator.comparingLong(RunSummary::run))
+        .map(RunSummary::workflowId)
+        .toList();
+  }
+
+  @Test
+  void startsWithOneConcurrencyKeyKeepTheirOrderAndPassAFailedOne() {
+    client.queues().declare("keyed", QueueLimits.atMost(1));
+    client.queues().pause("keyed");
+    client.start(DOUBLE, "keyed-taken", 1);
+    enqueue("keyed-taken", List.of(keyed("keyed", "a")));
+    List<String> ids = new ArrayList<>();
+    Random random = new Random(1);
+    for (int i = 0; i < 50; i++) {
+      String key = random.nextBoolean() ? "a" : "b";
+      String id = "keyed-" + key + i;
+      ids.add(id);
+      if (random.nextInt(4) == 0) {
+        commit(() -> transactions.signal(id, "number", "1"));
+      }
+      enqueue(id, Collections.nCopies(random.nextInt(1, 3), keyed("keyed", key)));
+    }
+    try (StartDispatcher _ = transactions.dispatch(client);
+        StartDispatcher _ = Transactions.of(source()).dispatch(client)) {
+      await().atMost(Duration.ofMinutes(1)).until(() -> ids("keyed-").containsAll(ids));
+      assertThat(transactions.discardFailedStarts("keyed-taken")).isEqualTo(1);
+      awaitAllSent();
+    }
+    for (String prefix : List.of("keyed-a", "keyed-b")) {
+      assertThat(idsInOrderOfAcceptance(prefix))
+          .isEqualTo(ids.stream().filter(id -> id.startsWith(prefix)).toList());
+    }
+  }
+
+  @Test
+  void aPostponedStartHoldsOnlyThoseWithItsQueueAndKeyAndTheirSignals() {
+    client.queues().declare("line", QueueLimits.atMost(10));
+    client.queues().declare("other-line", QueueLimits.atMost(10));
+    enqueue("line-1", List.of(keyed("line", "a")));
+    database.execute("UPDATE raftoral_starts SET due_ms = due_ms + 3600000");
+    commit(() -> transactions.signal("line-2", "number", "7"));
+    database.execute("UPDATE raftoral_signals SET created_ms = 1");
+    enqueue("line-2", List.of(keyed("line", "a")));
+    enqueue("line-3", List.of(keyed("line", "a")));
+    enqueue("beside-1", List.of(keyed("line", "b")));
+    enqueue("beside-2", List.of(keyed("other-line", "a")));
+    enqueue("beside-3", List.of(keyed("line", "")));
+    try (StartDispatcher _ = transactions.dispatch(client)) {
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> database.number("SELECT count(*) FROM raftoral_starts") <= 3);
+      assertThat(ids("beside-")).hasSize(3);
+      assertThat(ids("line-")).isEmpty();
+      database.execute("UPDATE raftoral_starts SET due_ms = 1");
+      awaitAllSent();
+    }
+    assertThat(idsInOrderOfAcceptance("line-")).containsExactly("line-1", "line-2", "line-3");
+    assertThat(dispatchAndCollect("line-2")).isEqualTo("[7]");
   }
 
   @Test
