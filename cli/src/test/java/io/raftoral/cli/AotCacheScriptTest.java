@@ -3,7 +3,6 @@ package io.raftoral.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Objects;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +13,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -97,7 +97,9 @@ class AotCacheScriptTest {
   @ParameterizedTest
   @ValueSource(strings = {"rwxrwxr-x", "rwxr-xrwx"})
   void aCacheThatOthersCanChangeIsNotUsed(String permissions) throws Exception {
-    for (Path each = Path.of(cache()); !each.equals(lib); each = Objects.requireNonNull(each.getParent())) {
+    for (Path each = Path.of(cache());
+        !each.equals(lib);
+        each = Objects.requireNonNull(each.getParent())) {
       var before = Files.getPosixFilePermissions(each);
       Files.setPosixFilePermissions(each, PosixFilePermissions.fromString(permissions));
       assertThat(cache()).as(each.toString()).isEmpty();

@@ -6,13 +6,13 @@ import io.raftoral.cli.command.CommandResult;
 import io.raftoral.cli.command.ExitCode;
 import io.raftoral.cli.development.DevelopmentCommands;
 import io.raftoral.cli.text.Screen;
-import java.util.Objects;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -67,16 +67,19 @@ class RaftoralCliTest {
   void onlyTheNamedCommandIsBuiltAndItsHelpIsThatOfTheWholeTree() {
     RaftoralCli cli =
         new RaftoralCli(Screen.plain(new PrintWriter(out), new PrintWriter(err)), Map.of());
-    CommandLine workflow = Objects.requireNonNull(cli.commandLine().getSubcommands().get("workflow"));
+    CommandLine workflow =
+        Objects.requireNonNull(cli.commandLine().getSubcommands().get("workflow"));
 
     assertThat(workflow.getSubcommands())
         .containsKeys("start", "describe")
         .allSatisfy((name, whole) -> {
           CommandLine root = cli.commandLine("workflow", name, "list");
           assertThat(root.getSubcommands()).containsOnlyKeys("workflow");
-          Map<String, CommandLine> built = Objects.requireNonNull(root.getSubcommands().get("workflow")).getSubcommands();
+          Map<String, CommandLine> built =
+              Objects.requireNonNull(root.getSubcommands().get("workflow")).getSubcommands();
           assertThat(built).containsOnlyKeys(name);
-          assertThat(Objects.requireNonNull(built.get(name)).getUsageMessage()).isEqualTo(whole.getUsageMessage());
+          assertThat(Objects.requireNonNull(built.get(name)).getUsageMessage())
+              .isEqualTo(whole.getUsageMessage());
         });
   }
 

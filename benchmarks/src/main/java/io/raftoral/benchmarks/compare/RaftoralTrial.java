@@ -50,7 +50,8 @@ final class RaftoralTrial {
       case "segments" ->
           cluster(plan, steps(plan, Kind.EFFECT), node -> node.logStore(LogStoreType.SEGMENTS));
       case "orders" -> orders(plan, NODES, _ -> {}, EngineCluster::client);
-      case "orders-every-node" -> orders(plan, NODES, RaftoralTrial::everyNode, EngineCluster::client);
+      case "orders-every-node" ->
+          orders(plan, NODES, RaftoralTrial::everyNode, EngineCluster::client);
       case "orders-single" -> orders(plan, 1, _ -> {}, EngineCluster::client);
       case "orders-remote" -> orders(plan, 1, _ -> {}, EngineCluster::connect);
       case Trial.WORKERS -> withWorker(plan);

@@ -71,7 +71,10 @@ final class HttpFeatureClient implements FeatureClient {
   }
 
   private void start(String id, String input, String more) {
-    post("/runs", "{\"type\": \"%s\", \"id\": \"%s\", \"input\": %s%s}".formatted(FeatureWorkflow.TYPE, id, input, more));
+    post(
+        "/runs",
+        "{\"type\": \"%s\", \"id\": \"%s\", \"input\": %s%s}"
+            .formatted(FeatureWorkflow.TYPE, id, input, more));
   }
 
   @Override
@@ -147,7 +150,11 @@ final class HttpFeatureClient implements FeatureClient {
   @Override
   public void backfill(String schedule, String input, Instant from, Instant before) {
     String path = "/schedules/" + schedule;
-    send("PUT", path, "{\"type\": \"%s\", \"input\": %s, \"everyMs\": 86400000}".formatted(FeatureWorkflow.TYPE, input));
+    send(
+        "PUT",
+        path,
+        "{\"type\": \"%s\", \"input\": %s, \"everyMs\": 86400000}"
+            .formatted(FeatureWorkflow.TYPE, input));
     post(path + "/backfill", "{\"from\": \"%s\", \"before\": \"%s\"}".formatted(from, before));
   }
 

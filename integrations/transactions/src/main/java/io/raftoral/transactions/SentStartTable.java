@@ -75,7 +75,8 @@ final class SentStartTable {
       try (ResultSet row = select.executeQuery()) {
         while (row.next()) {
           page.add(
-              new Sent(row.getLong(6), row.getString(7), row.getLong(8), StartTable.row(row, null)));
+              new Sent(
+                  row.getLong(6), row.getString(7), row.getLong(8), StartTable.row(row, null)));
         }
       }
       return page;

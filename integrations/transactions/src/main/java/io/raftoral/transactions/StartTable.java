@@ -408,7 +408,8 @@ final class StartTable {
   /** Returns null if the row has been sent, or has failed. */
   static @Nullable Row find(Connection connection, Pending row) throws SQLException {
     String sql = Table.of(row.type()).select + " WHERE id = ? AND failed_ms IS NULL";
-    List<Row> found = select(connection, sql, List.of(row.id()), each -> row(each, each.getString(7)));
+    List<Row> found =
+        select(connection, sql, List.of(row.id()), each -> row(each, each.getString(7)));
     return found.isEmpty() ? null : found.getFirst();
   }
 

@@ -299,7 +299,9 @@ class CollectionChangesTest {
           operations,
           list,
           map,
-          () -> expected.forEach((name, value) -> Objects.requireNonNull(states.get(name)).add(json(value))));
+          () ->
+              expected.forEach(
+                  (name, value) -> Objects.requireNonNull(states.get(name)).add(json(value))));
       cluster.signal("w", "change", "" + operations);
       Scenarios.make(List.of(Scenarios.Trouble.values()).get(random.nextInt(4)), cluster.three);
       cluster.three.advance(5_000);
@@ -361,7 +363,8 @@ class CollectionChangesTest {
     Scenarios.make(Scenarios.Trouble.ALL_RESTART, cluster.three);
     assertThat(query(cluster, Envelopes.NONE, 2, "list")).hasSize(1 + 14 * size);
     cluster.signal("w", "go", "''");
-    assertThat(Objects.requireNonNull(cluster.describe("w").result())).isEqualTo("\"1 " + size + "\"");
+    assertThat(Objects.requireNonNull(cluster.describe("w").result()))
+        .isEqualTo("\"1 " + size + "\"");
     assertThat(reader(cluster).warnings(Objects.requireNonNull(reader(cluster).info("w"))))
         .isEmpty();
     return new long[] {
@@ -407,7 +410,9 @@ class CollectionChangesTest {
           return "";
         });
     StateReader reader = reader(cluster);
-    var map = Objects.requireNonNull(reader.variables(Objects.requireNonNull(reader.info("w"))).get("map"));
+    var map =
+        Objects.requireNonNull(
+            reader.variables(Objects.requireNonNull(reader.info("w"))).get("map"));
     assertThat(map.parts().get()).hasSizeLessThan(40);
     assertThat(journal(cluster))
         .filteredOn(CollectionChangesTest::isChange)
@@ -540,7 +545,8 @@ class CollectionChangesTest {
               + " "
               + list.size();
         });
-    assertThat(Objects.requireNonNull(cluster.describe("w").result())).isEqualTo("\"21 IllegalStateException 22\"");
+    assertThat(Objects.requireNonNull(cluster.describe("w").result()))
+        .isEqualTo("\"21 IllegalStateException 22\"");
   }
 
   @Test

@@ -145,8 +145,8 @@ final class MethodTrace {
     caller.heldLocks.retainAll(heldAtExit);
     if (trace.isExact && method.method().methodType().stringValue().endsWith(")Z")) {
       // A predicate returns constants, which its tests choose.
-      tests.forEach(
-          each -> result = result.or(Aliases.of(new Aliases.Loaded(each.state.target(), each.event))));
+      tests.forEach(each ->
+          result = result.or(Aliases.of(new Aliases.Loaded(each.state.target(), each.event))));
     }
     return result;
   }
@@ -263,8 +263,7 @@ final class MethodTrace {
       trace.firstStep.onCondition(operands);
       operands
           .only(Aliases.Loaded.class)
-          .forEach(
-              each -> tests.add(new Test(trace.events.size(), each, branch.target())));
+          .forEach(each -> tests.add(new Test(trace.events.size(), each, branch.target())));
     } else if (!eventsAtLabels.containsKey(branch.target())) {
       addGuardedJump(branch.target());
     }
