@@ -274,6 +274,28 @@ public final class StartDispatcher implements AutoCloseable {
   private boolean dispatch(Connection connection) throws SQLException {
     StartOutbox.Filter ownRows = StartOutbox.dispatchable(lookup.cluster());
     List<StartTable.Row> rows = StartTable.due(connection, ownRows, BATCH_SIZE, outbox.nowMs());
+    boolean mayHaveMore = false;
+    // Each round sends one start per concurrency key.
+    for (int taken = 0; !rows.isEmpty(); ) {
+      List<SendResult> results = sendAndRecord(connection, ownRows, rows);
+      mayHaveMore |=
+          results.size() >= BATCH_SIZE || !results.stream().allMatch(SendResult::isRetried);
+      taken += rows.size();
+      rows = new ArrayList<>();
+      Set<String> keys = new HashSet<>();
+      for (SendResult result : results) {
+        String key = result.row().queueKey();
+        if (key != null && !result.isRetried() && taken < 2 * BATCH_SIZE && keys.add(key)) {
+          rows.addAll(StartTable.dueOfKey(connection, ownRows, key, outbox.nowMs()));
+        }
+      }
+    }
+    return mayHaveMore;
+  }
+
+  private List<SendResult> sendAndRecord(
+      Connection connection, StartOutbox.Filter ownRows, List<StartTable.Row> rows)
+      throws SQLException {
     List<StartTable.Row> laterStarts =
         new ArrayList<>(StartTable.startsOfSignals(connection, ownRows, rows));
     laterStarts.removeAll(rows);
@@ -286,7 +308,6 @@ public final class StartDispatcher implements AutoCloseable {
     }
     List<SendResult> results = sendAll(rows, laterStarts, held);
     List<SendResult> started = new ArrayList<>();
-    boolean hasFailed = false;
     for (SendResult result : results) {
       StartTable.Row row = result.row();
       if (result.problem() == null) {
@@ -298,7 +319,6 @@ public final class StartDispatcher implements AutoCloseable {
             row.isSignal() ? "signalled" : "started",
             result.problem());
         StartTable.fail(connection, row, result.problem(), outbox.nowMs());
-        hasFailed = true;
       } else {
         long dueMs = outbox.nowMs() + retryDelay(row).toMillis();
         StartTable.postpone(connection, row, result.problem(), dueMs);
@@ -308,7 +328,7 @@ public final class StartDispatcher implements AutoCloseable {
       keepForRecovery(connection, started);
       StartTable.delete(connection, started.stream().map(SendResult::row).toList());
     }
-    return hasFailed || !started.isEmpty() || results.size() >= BATCH_SIZE;
+    return results;
   }
 
   /** Sends the rows of each workflow in order, and those of different workflows in parallel. */

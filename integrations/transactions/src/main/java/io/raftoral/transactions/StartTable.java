@@ -280,10 +280,7 @@ final class StartTable {
   static List<Row> due(Connection connection, StartOutbox.Filter filter, int limit, long nowMs)
       throws SQLException {
     Map<String, Row> firstRows = new HashMap<>();
-    StartOutbox.Filter first = filter;
-    for (Table table : Table.values()) {
-      first = first.and(noEarlierRow(table, "r", "workflow_id", filter), filter.parameters());
-    }
+    StartOutbox.Filter first = firstOfWorkflow(filter);
     String order = " ORDER BY due_ms LIMIT " + limit;
     for (Table table : Table.values()) {
       StartOutbox.Filter due = first.and("due_ms <= ?", List.of(nowMs));
@@ -333,6 +330,15 @@ final class StartTable {
     return ids.isEmpty() ? "" : ids.getFirst();
   }
 
+  /** Locks the next start with a key if it is due. Unlike {@link #due}, it scans no backlog. */
+  static List<Row> dueOfKey(
+      Connection connection, StartOutbox.Filter filter, String queueKey, long nowMs)
+      throws SQLException {
+    List<?> values = List.of(nextOfKey(connection, filter, queueKey), nowMs);
+    return lock(
+        connection, Table.STARTS, firstOfWorkflow(filter).and("id = ? AND due_ms <= ?", values), "");
+  }
+
   /** Locks the first pending start of each signal's workflow, however many rows precede it. */
   static List<Row> startsOfSignals(Connection connection, StartOutbox.Filter filter, List<Row> rows)
       throws SQLException {
@@ -346,6 +352,12 @@ final class StartTable {
                 "failed_ms IS NULL AND workflow_id IN (?" + ", ?".repeat(ids.size() - 1) + ")", ids)
             .and(noEarlierRow(Table.STARTS, "r", "workflow_id", filter), filter.parameters());
     return lock(connection, Table.STARTS, starts, "");
+  }
+
+  private static StartOutbox.Filter firstOfWorkflow(StartOutbox.Filter filter) {
+    return filter
+        .and(noEarlierRow(Table.STARTS, "r", "workflow_id", filter), filter.parameters())
+        .and(noEarlierRow(Table.SIGNALS, "r", "workflow_id", filter), filter.parameters());
   }
 
   /** Leaves out the starts that wait for an earlier one with their concurrency key. */
