@@ -336,7 +336,10 @@ final class StartTable {
       throws SQLException {
     List<?> values = List.of(nextOfKey(connection, filter, queueKey), nowMs);
     return lock(
-        connection, Table.STARTS, firstOfWorkflow(filter).and("id = ? AND due_ms <= ?", values), "");
+        connection,
+        Table.STARTS,
+        firstOfWorkflow(filter).and("id = ? AND due_ms <= ?", values),
+        "");
   }
 
   /** Locks the first pending start of each signal's workflow, however many rows precede it. */
