@@ -7,7 +7,7 @@ import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.internal.base.LibraryStep;
-import io.raftoral.workflow.internal.base.Sha256;
+import io.raftoral.workflow.internal.support.Sha256;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

@@ -3,7 +3,6 @@ package io.raftoral.workflow;
 import io.raftoral.workflow.internal.base.BulkCheckpoints;
 import io.raftoral.workflow.internal.base.CollectionChange;
 import io.raftoral.workflow.internal.base.InheritedVariables;
-import io.raftoral.workflow.internal.base.PersistentMap;
 import io.raftoral.workflow.internal.base.RecordedRule;
 import java.util.AbstractMap;
 import java.util.AbstractSet;

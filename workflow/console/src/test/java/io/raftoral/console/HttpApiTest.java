@@ -334,6 +334,7 @@ class HttpApiTest {
     for (int i = 0; i < 2; i++) {
       console.post("/runs/" + id + "/signals/note", "1", "Idempotency-Key", "key-1");
     }
+    await().until(() -> console.client().describe(id).variables().containsKey("state"));
     assertThat(
             console
                 .post("/runs/" + id + "/restart?dryRun=true", "{\"position\": 0}")

@@ -4,7 +4,7 @@ import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.transport.http.HttpAnswer;
 import io.raftoral.transport.http.HttpRequest;
 import io.raftoral.transport.http.HttpServer;
-import io.raftoral.workflow.internal.base.Sha256;
+import io.raftoral.workflow.internal.support.Sha256;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;

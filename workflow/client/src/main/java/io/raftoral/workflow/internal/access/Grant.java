@@ -1,7 +1,7 @@
 package io.raftoral.workflow.internal.access;
 
 import io.raftoral.workflow.ConfigurationException;
-import io.raftoral.workflow.internal.base.Sha256;
+import io.raftoral.workflow.internal.support.Sha256;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.EnumSet;

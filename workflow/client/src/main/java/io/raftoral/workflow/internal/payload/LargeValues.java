@@ -4,7 +4,7 @@ import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.internal.base.Sha256;
+import io.raftoral.workflow.internal.support.Sha256;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.Optional;

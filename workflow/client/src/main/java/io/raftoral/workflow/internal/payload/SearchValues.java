@@ -3,7 +3,7 @@ package io.raftoral.workflow.internal.payload;
 import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.VariableCondition;
 import io.raftoral.workflow.VariableCondition.Comparison;
-import io.raftoral.workflow.internal.base.Sha256;
+import io.raftoral.workflow.internal.support.Sha256;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;

@@ -8,7 +8,7 @@ import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.ObjectStore;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.PayloadStore;
-import io.raftoral.workflow.internal.base.Sha256;
+import io.raftoral.workflow.internal.support.Sha256;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;

@@ -1,4 +1,4 @@
-package io.raftoral.workflow.internal.base;
+package io.raftoral.workflow;
 
 import java.util.AbstractList;
 import java.util.List;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * An immutable list whose modified copies take logarithmic time, so that every side effect can have
  * a snapshot. It is a weight-balanced tree with the elements in its leaves.
  */
-public final class PersistentList<E> extends AbstractList<E> implements RandomAccess {
+final class PersistentList<E> extends AbstractList<E> implements RandomAccess {
   private final @Nullable Tree<E> root;
 
   private sealed interface Tree<E> {
@@ -31,7 +31,7 @@ public final class PersistentList<E> extends AbstractList<E> implements RandomAc
   }
 
   /** Returns a copy, or the list itself if it is persistent. */
-  public static <E> PersistentList<E> copyOf(List<E> list) {
+  static <E> PersistentList<E> copyOf(List<E> list) {
     return list instanceof PersistentList<E> same
         ? same
         : new PersistentList<E>(null).splice(0, 0, list);
@@ -54,7 +54,7 @@ public final class PersistentList<E> extends AbstractList<E> implements RandomAc
   }
 
   /** Returns a copy in which {@code added} replaces {@code count} elements at a valid index. */
-  public PersistentList<E> splice(int index, int count, List<E> added) {
+  PersistentList<E> splice(int index, int count, List<E> added) {
     Tree<E> tree = root;
     for (int i = 0; i < count && tree != null; i++) {
       tree = remove(tree, index);

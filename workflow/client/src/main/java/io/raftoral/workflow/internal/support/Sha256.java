@@ -1,4 +1,4 @@
-package io.raftoral.workflow.internal.base;
+package io.raftoral.workflow.internal.support;
 
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;

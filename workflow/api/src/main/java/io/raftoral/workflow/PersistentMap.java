@@ -1,4 +1,4 @@
-package io.raftoral.workflow.internal.base;
+package io.raftoral.workflow;
 
 import java.util.AbstractMap;
 import java.util.AbstractSet;
@@ -14,7 +14,7 @@ import java.util.Spliterators;
 import org.jspecify.annotations.Nullable;
 
 /** An immutable, insertion-ordered map whose modified copies share their structure. */
-public final class PersistentMap<K, V> extends AbstractMap<K, V> {
+final class PersistentMap<K, V> extends AbstractMap<K, V> {
   /** The same entries, sorted for lookup by their keys' hash codes, and by insertion number. */
   private final PersistentList<Slot<K, V>> byHash;
 
@@ -28,14 +28,14 @@ public final class PersistentMap<K, V> extends AbstractMap<K, V> {
   }
 
   /** Returns a copy, or the map itself if it is persistent. */
-  public static <K, V> PersistentMap<K, V> copyOf(Map<K, V> map) {
+  static <K, V> PersistentMap<K, V> copyOf(Map<K, V> map) {
     return map instanceof PersistentMap<K, V> same
         ? same
         : new PersistentMap<K, V>(List.of(), List.of()).with(map);
   }
 
   /** Returns a copy with these entries. A key that is already present keeps its place. */
-  public PersistentMap<K, V> with(Map<K, V> added) {
+  PersistentMap<K, V> with(Map<K, V> added) {
     PersistentMap<K, V> map = this;
     for (Entry<K, V> entry : added.entrySet()) {
       map = map.with(entry.getKey(), entry.getValue());
@@ -57,7 +57,7 @@ public final class PersistentMap<K, V> extends AbstractMap<K, V> {
   }
 
   /** Returns a copy without a key, which must be present. */
-  public PersistentMap<K, V> without(Object key) {
+  PersistentMap<K, V> without(Object key) {
     return replace(find(key), List.of());
   }
 
