@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 /**
  * Finds the <i>drain loops</i> of an exact {@link StateTrace}. Such a loop takes steps or waits,
  * and either polls for signals, or consumes state that a handler changes and tests it to decide
- * whether to go on. An example is {@code while (!work.isEmpty()) process(work.remove())}.
+ * whether to repeat. An example is {@code while (!work.isEmpty()) process(work.remove())}.
  */
 public final class DrainLoops {
   static final Target INBOX = new Target(Storage.LOCAL, "the inbox");
