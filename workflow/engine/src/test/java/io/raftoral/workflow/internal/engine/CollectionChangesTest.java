@@ -607,7 +607,7 @@ class CollectionChangesTest {
     assertThat(journal(cluster).get(50)).matches(CollectionChangesTest::isChange);
     cluster.deploy(appending(i -> i == 50 ? "other" : "item " + i));
     cluster.signal("w", "go", "1");
-    assertThat(Objects.requireNonNull(cluster.describe("w").result())).isNull();
+    assertThat(cluster.describe("w").result()).isNull();
     assertThat(cluster.problems("w"))
         .anyMatch(problem -> problem != null && problem.contains("item 50"));
   }
