@@ -1,11 +1,15 @@
 // Runs the page's unit tests, and its browser tests if Chromium is installed: node test/run.mjs [FILE [NAME]]. Both arguments
-// match substrings. LATE=SEED reorders the fake server's responses, and SECOND_TRY=1 retries a failed file once.
+// match substrings. LATE=SEED reorders the fake server's responses, and SECOND_TRY=1 retries a failed file once. QUICK=1
+// leaves out the long files, each of which starts a real cluster.
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { build } from 'esbuild';
 
 const [pattern = '', name = ''] = process.argv.slice(2);
-const entries = readdirSync('test').filter(file => file.endsWith('.test.ts') && file.includes(pattern));
+const long = ['approver', 'client', 'confirmed', 'search', 'together'].map(each => each + '.test.ts');
+const entries = readdirSync('test')
+  .filter(file => file.endsWith('.test.ts') && file.includes(pattern))
+  .filter(file => process.env.QUICK === undefined || !long.includes(file));
 await build({
   entryPoints: entries.map(file => 'test/' + file),
   outdir: 'build/test',

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -55,6 +56,7 @@ class CallbackDispatcherTest {
   /** As in 0.6.0, callbacks that cannot keep up fail no request, and do not fall behind forever. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1 << 20})
+  @Tag("long")
   void aBacklogOfShortCallbacksIsBoundedInTimeAndBytes(int resultBytes) {
     CallbackDispatcher dispatcher = new CallbackDispatcher("test");
     byte[] result = new byte[resultBytes];

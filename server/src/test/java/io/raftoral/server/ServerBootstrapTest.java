@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -88,6 +89,7 @@ class ServerBootstrapTest {
   }
 
   @Test
+  @Tag("long")
   void wipedMajorityOfInitialMembersCatchesUpAfterTheThirdHasRestarted() {
     try (TestServers servers = new TestServers(root, 3)) {
       grow(servers, "n4", "n5");
@@ -223,6 +225,7 @@ class ServerBootstrapTest {
   }
 
   @Test
+  @Tag("long")
   void clusterThatMovedEntirelyReconnectsAndStoresTheNewAddresses() {
     try (TestServers servers = new TestServers(root, 1)) {
       grow(servers, "n2", "n3");
@@ -280,6 +283,7 @@ class ServerBootstrapTest {
   /** The other members cannot elect a leader, so the empty server polls one for its roster. */
   @ParameterizedTest
   @CsvSource({"n4, n4", "n4, n1", "n3, n3"})
+  @Tag("long")
   void emptyServerThatListsTheCurrentMembersIsToldToJoin(String replacement, String emptied) {
     try (TestServers servers = new TestServers(root, 3)) {
       grow(servers);
@@ -331,6 +335,7 @@ class ServerBootstrapTest {
   }
 
   @Test
+  @Tag("long")
   void replacedMemberRestartsWithJoinWhileNoOtherMemberIsRunning() {
     try (TestServers servers = new TestServers(root, 3)) {
       grow(servers);

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -81,6 +82,7 @@ class ServerCloseTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"apply", "query", "writeSnapshot", "restore"})
+  @Tag("long")
   void closeWaitsForTheCallInProgressAndStartsNoOther(String method) throws InterruptedException {
     try (TestServers servers = new TestServers(root, 1)) {
       RaftServer leader = servers.start("n1", builder -> builder.snapshotThresholdBytes(1024));
@@ -120,6 +122,7 @@ class ServerCloseTest {
   }
 
   @Test
+  @Tag("long")
   void hungApplyIsReportedAndDoesNotPreventClosing() {
     try (TestServers servers = new TestServers(root, 1)) {
       RaftServer server =

@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -84,6 +85,7 @@ class ServerSnapshotTest {
   }
 
   @Test
+  @Tag("long")
   void closeGivesUpASnapshotThatExceedsItsTimeLimit() {
     try (TestServers servers = new TestServers(root, 1)) {
       RaftServer server =

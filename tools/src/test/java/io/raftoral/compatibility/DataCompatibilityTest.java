@@ -86,6 +86,7 @@ class DataCompatibilityTest {
    */
   @ParameterizedTest
   @MethodSource("releasesWithoutRetryDecisions")
+  @Tag("long")
   void storedFailuresWithoutARetryDecisionReplayIfTheTypesDeclareEdition3(Release release)
       throws IOException {
     Zip.extract(release.fixture("data.zip"), root.resolve("data"));
@@ -122,6 +123,7 @@ class DataCompatibilityTest {
 
   /** Releases before 0.5.0 had another index of finished runs, which the leader has to migrate. */
   @Test
+  @Tag("long")
   void theFinishedRunsOfAnOldDirectoryExpire() throws IOException {
     Release release =
         releases().stream().filter(each -> each.name().equals("0.4.0")).findAny().orElseThrow();

@@ -87,6 +87,7 @@ class KilledNodesTest {
   }
 
   @Test
+  @Tag("long")
   void aClusterInAnOlderFormatRefusesRequestsUntilItsLastMemberHasStarted() throws IOException {
     Release release = new Release("0.6.0");
     List<Stored> stored = extract(release);

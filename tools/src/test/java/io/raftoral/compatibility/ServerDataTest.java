@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import ledger.Ledger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -25,6 +26,7 @@ class ServerDataTest {
 
   @ParameterizedTest
   @MethodSource("directories")
+  @Tag("long")
   void stateAndRequestIdsSurviveTheUpgrade(
       Release release, LogStorageType store, @TempDir Path directory) throws IOException {
     Zip.extract(release.serverDirectory(store), directory);

@@ -22,6 +22,7 @@ import java.util.Random;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -183,6 +184,7 @@ class HostileBytesTest {
 
   @ParameterizedTest
   @ValueSource(ints = {60_000, 1 << 20})
+  @Tag("long")
   void aClientThatDoesNotReadIsCutOff(int responseBytes) throws IOException {
     TransportLimits limits =
         TestNode.limits(TestNode.NEVER_MS, 2_000)

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.benchmarks.load.Workload;
 import java.nio.file.Path;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,6 +29,7 @@ class OrderLoadTest {
         "raftoral-orders-single",
         "raftoral-orders-remote"
       })
+  @Tag("long")
   void orderWorkflowHasTheResultAndStatusThatPeersMustHave(String system) throws Exception {
     try (Workload load = RaftoralTrial.start(plan(SystemSetup.named(system).variant()))) {
       assertThat(load.run(2, 0, 0.2).refused()).isZero();

@@ -25,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -163,6 +164,7 @@ class LoadCommandTest {
   }
 
   @Test
+  @Tag("long")
   void aRateAboveTheCapacityIsReported() {
     client.queues().put("slow", QueueLimits.NONE.withRate(10, Duration.ofSeconds(1)).withBurst(1));
 

@@ -36,6 +36,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -212,6 +213,7 @@ class MonitoringTest {
    * Runs the rule tests with promtool, from Debian's prometheus package. Skipped if it is missing.
    */
   @Test
+  @Tag("long")
   void alertsFireOnlyInAnUnhealthyCluster() throws IOException, InterruptedException {
     Path output = directory.resolve("promtool");
     Process promtool;

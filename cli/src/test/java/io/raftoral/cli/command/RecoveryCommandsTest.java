@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -193,6 +194,7 @@ class RecoveryCommandsTest {
   }
 
   @Test
+  @Tag("long")
   void overdueWorkIsResumedOnlyOnRequest() throws IOException {
     try (RaftoralNode node = startHeld()) {
       node.client().start(ECHO, "late", "", StartOptions.DEFAULT.withTimeout(Duration.ofMillis(1)));
@@ -221,6 +223,7 @@ class RecoveryCommandsTest {
   }
 
   @Test
+  @Tag("long")
   void messagesAccountForTheHoldAndTheStandby() throws IOException {
     try (RaftoralNode node = startHeld();
         RaftoralClient client =
@@ -400,6 +403,7 @@ class RecoveryCommandsTest {
   }
 
   @Test
+  @Tag("long")
   void resolvingARunKeepsTheDecisionsOfOperators() {
     List<String> ids = List.of("failed", "retried", "parent", "child");
     try (RaftoralNode node = start("old")) {
@@ -468,6 +472,7 @@ class RecoveryCommandsTest {
   }
 
   @Test
+  @Tag("long")
   void numbersInIdsAndAfterOperationKeysHideNoLostStep() throws IOException {
     List<String> ids = List.of("a", "a/7", "b/2026/5", "r/2026/01/05 08:00", "a/1/1,x");
     List<String> kept;

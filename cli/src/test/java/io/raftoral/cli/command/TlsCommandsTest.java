@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -72,6 +73,7 @@ class TlsCommandsTest {
   }
 
   @Test
+  @Tag("long")
   void aClientCertificateWithTheWrongAuthorityClusterOrValidityIsExplained() throws Exception {
     Path otherCa = temporary.resolve("other");
     generateCertificates(otherCa);
@@ -159,6 +161,7 @@ class TlsCommandsTest {
   }
 
   @Test
+  @Tag("long")
   void renewedCertificatesAreReloadedWhileTheNodeRuns() throws Exception {
     try (RaftoralNode node = node().start()) {
       assertThat(status(node, certs).exitCode()).isIn(ExitCode.OK, ExitCode.FAILED);

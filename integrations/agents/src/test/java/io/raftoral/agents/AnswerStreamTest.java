@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -98,6 +99,7 @@ class AnswerStreamTest {
   }
 
   @Test
+  @Tag("long")
   void chunksArriveBeforeTheResponseIsRecordedAndRestartAfterANodeFailure(@TempDir Path directory) {
     try (RaftoralClient client = RaftoralClient.connect(List.of(address), Duration.ofSeconds(30))) {
       Iterator<AnswerPart> parts;

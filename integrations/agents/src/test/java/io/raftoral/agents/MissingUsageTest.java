@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -101,6 +102,7 @@ class MissingUsageTest {
   }
 
   @Test
+  @Tag("long")
   void anAnswerWithoutAModelNameIsUnpriced() {
     ask("", ONE_DOLLAR);
     assertThatThrownBy(() -> ask("paid", ONE_DOLLAR))

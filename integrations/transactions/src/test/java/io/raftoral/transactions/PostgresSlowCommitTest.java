@@ -20,6 +20,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -166,6 +167,7 @@ class PostgresSlowCommitTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"first-effect", "later-effect", "branch"})
+  @Tag("long")
   void aCompensationSeesTheRowOfACommitThatWasInFlightWhenTheRunWasCancelled(String variant) {
     WorkflowHandle<Long> run = node.client().start(saga, variant, variant);
     awaitCommit();

@@ -24,6 +24,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeoutException;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -165,6 +166,7 @@ class RenamedStepResultTest {
     "AT_MOST_ONCE, renamed, both",
     "AT_MOST_ONCE, renamed, retry"
   })
+  @Tag("long")
   void aCommittedStepNeverFailsForItsUnreadableResult(
       Delivery delivery, String change, String reader) {
     resultClass = change.equals("renamed") ? Renamed.class : Retyped.class;

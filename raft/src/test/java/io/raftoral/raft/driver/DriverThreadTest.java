@@ -33,6 +33,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -52,6 +53,7 @@ class DriverThreadTest {
   }
 
   @Test
+  @Tag("long")
   void replicatesAndSurvivesTheDeathOfTheLeader() throws Exception {
     startAll();
     ThreadedNode leader = awaitLeader();

@@ -10,6 +10,7 @@ import io.raftoral.raft.message.Message;
 import java.util.List;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -314,6 +315,7 @@ class InterruptedElectionTest {
 
   @ParameterizedTest
   @EnumSource(names = {"MAJORITY", "ALL"})
+  @Tag("long")
   void everyInterruptedBootstrapCompletesOnceTheFaultsEnd(BootstrapPolicy policy) {
     for (int seed = 0; seed < SEEDS; seed++) {
       Random random = new Random(seed);

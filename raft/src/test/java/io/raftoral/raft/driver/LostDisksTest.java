@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -22,6 +23,7 @@ class LostDisksTest {
   private static final int STEPS = 60;
 
   @Test
+  @Tag("long")
   void dataFromDifferentBootstrapsIsNeverMixed() {
     int stopped = 0;
     for (int seed = 0; seed < SEEDS; seed++) {

@@ -80,6 +80,7 @@ class PlantedBugTest {
   }
 
   @Test
+  @Tag("long")
   void acknowledgementBeforeSyncIsDetectedAndThePatchIsReverted() {
     try (WorkerJvm worker = new WorkerJvm(Profile.SWARM)) {
       assertThat(PlantedBug.PROMISE_BEFORE_DURABLE.find(worker, 20))
@@ -92,6 +93,7 @@ class PlantedBugTest {
   }
 
   @Test
+  @Tag("long")
   void stalledDisksAndSlowLinksExposeTheirBugs() {
     try (WorkerJvm worker = new WorkerJvm(Profile.ELECTION)) {
       assertThat(PlantedBug.VOTES_REQUESTED_BEFORE_SYNC.find(worker, 100))

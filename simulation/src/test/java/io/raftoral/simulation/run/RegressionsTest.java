@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -22,6 +23,7 @@ class RegressionsTest {
 
   @ParameterizedTest
   @MethodSource("names")
+  @Tag("long")
   void previouslyFailingPlanPasses(String name) {
     SimPlan plan = Objects.requireNonNull(PlanJson.regressions().get(name));
     RunResult result = Simulation.run(plan);

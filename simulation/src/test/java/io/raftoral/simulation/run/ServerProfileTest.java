@@ -9,6 +9,7 @@ import io.raftoral.simulation.plan.SimPlan;
 import io.raftoral.simulation.plan.SimPlan.Profile;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
  */
 class ServerProfileTest {
   @Test
+  @Tag("long")
   void invariantsHoldThroughMembershipChangesAndLostDisks() {
     List<RunResult> runs =
         LongStream.rangeClosed(1, 30)

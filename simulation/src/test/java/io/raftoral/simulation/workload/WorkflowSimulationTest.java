@@ -11,6 +11,7 @@ import io.raftoral.simulation.run.Simulation;
 import io.raftoral.simulation.trace.Trace;
 import io.raftoral.simulation.workflow.EngineThreads;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,6 +34,7 @@ class WorkflowSimulationTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+  @Tag("long")
   void workflowsSurviveTheFaultsOfTheirProfile(long seed) {
     RunResult result = Simulation.run(plan(seed));
     assertThat(result.violation()).isNull();
@@ -44,6 +46,7 @@ class WorkflowSimulationTest {
    */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+  @Tag("long")
   void workflowsFinishWhenOnlySomeNodesCanRunThem(long seed) {
     RunResult result =
         Simulation.run(PlanGenerator.generate(seed, Profile.OWNERS, 0), Trace.full());
@@ -55,6 +58,7 @@ class WorkflowSimulationTest {
 
   @ParameterizedTest
   @ValueSource(longs = {11, 12, 13})
+  @Tag("long")
   void theThreadImplementationDoesNotAffectTheSimulation(long seed) {
     assertThat(EngineThreads.Kind.best())
         .as("tests run with --add-opens java.base/java.lang=ALL-UNNAMED")
@@ -66,6 +70,7 @@ class WorkflowSimulationTest {
   }
 
   @Test
+  @Tag("long")
   void anUpgradeKeepsOpenRunsOnTheirVersionAndStartsNewRunsOnTheNext() {
     int withBothVersions = 0;
     // With some seeds all runs have begun before the last node is upgraded.

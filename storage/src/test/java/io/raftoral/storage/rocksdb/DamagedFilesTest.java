@@ -36,6 +36,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -157,6 +158,7 @@ class DamagedFilesTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("long")
   void aFlippedBitInTheLogIsNoticedOrHarmless(LogLayout type) throws IOException {
     Path original = writeLog(type);
     Image expected = readLog(copy(original), type);
@@ -364,6 +366,7 @@ class DamagedFilesTest {
   }
 
   @Test
+  @Tag("long")
   void aFlippedBitInTheStateIsNoticedOrHarmless() throws IOException {
     List<byte[]> values = new ArrayList<>();
     Path original = writeState(values);
@@ -520,6 +523,7 @@ class DamagedFilesTest {
   /** Sweeps the record headers, which random flips rarely hit. */
   @ParameterizedTest
   @EnumSource
+  @Tag("long")
   void damageToTheNewestRecordsIsNoticedOrHarmless(LogLayout type) throws IOException {
     Path original = crashAfter(3, type);
     Path file = writeAheadFiles(original, type).getLast();

@@ -32,6 +32,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -396,6 +397,7 @@ class DiskLogStoreTest {
    */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
+  @Tag("long")
   void entriesSurviveMovingFromSegmentsToRocksDbAndLayoutMigrations(long seed) {
     LogStoreOptions small =
         LogStoreOptions.DEFAULTS.withMaxWalBytes(48 << 10).withTailCacheBytes(0);

@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -122,6 +123,7 @@ class FailingFilesOnLinuxTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("long")
   void aTableWriteErrorFailsTheLogWithoutDataLoss(FailingDevice failingDevice) throws IOException {
     assertFailsWithoutDataLoss(failingDevice, LogLayout.SEGMENTS, failingDevice::inject);
   }

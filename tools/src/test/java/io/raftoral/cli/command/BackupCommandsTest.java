@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,6 +59,7 @@ class BackupCommandsTest {
   }
 
   @Test
+  @Tag("long")
   void aRestoreKeepsTheNameOfTheBackupUnlessToldOtherwise() {
     Path file = temporary.resolve("b.raftoral");
     try (RaftoralNode node = node(temporary.resolve("old")).cluster("shop").start()) {

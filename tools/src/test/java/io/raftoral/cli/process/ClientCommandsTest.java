@@ -16,6 +16,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -398,6 +399,7 @@ class ClientCommandsTest {
   }
 
   @Test
+  @Tag("long")
   void aPortInUseAndAForeignOrLockedDirectoryAreEachReportedInOneLine() throws Exception {
     Path other = Files.createDirectory(directory.resolve("other"));
     try (ChildProcess port =

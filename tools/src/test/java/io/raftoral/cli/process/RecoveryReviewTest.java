@@ -23,6 +23,7 @@ import java.util.stream.Stream;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,6 +54,7 @@ class RecoveryReviewTest {
   }
 
   @Test
+  @Tag("long")
   void everyRowOfTheReviewTableEndsWithAnExactLedger() throws IOException {
     List<String> ids = List.of("undo", "keyed-0", "skip", "it's done");
     try (var _ = service.transactions.dispatch(client)) {

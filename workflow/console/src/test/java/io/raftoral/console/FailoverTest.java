@@ -20,6 +20,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -101,6 +102,7 @@ class FailoverTest {
   }
 
   @Test
+  @Tag("long")
   void theEventStreamSaysThatTheMajorityIsLost() throws Exception {
     RaftoralNode survivor = node(awaitLeader());
     try (TestConsole console = TestConsole.beside(survivor, survivor.client());

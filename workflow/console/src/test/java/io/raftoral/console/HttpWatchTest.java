@@ -30,6 +30,7 @@ import java.util.concurrent.CompletionService;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -198,6 +199,7 @@ class HttpWatchTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("long")
   void idlePollsAreLimitedAndLeaveCapacityForOtherRequests(boolean standalone) throws Exception {
     RaftoralNode node = node().start();
     try (RaftoralClient remote = RaftoralClient.connect(ClientOptions.of(List.of(node.address())));

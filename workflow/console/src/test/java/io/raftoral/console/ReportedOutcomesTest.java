@@ -25,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -184,6 +185,7 @@ class ReportedOutcomesTest {
   }
 
   @Test
+  @Tag("long")
   void aTriggerAndABackfillCountTheRunsThatStartWaitOrExist() {
     for (String overlap : List.of("SKIP", "ALLOW")) {
       String path = "/schedules/" + overlap;
@@ -311,6 +313,7 @@ class ReportedOutcomesTest {
   }
 
   @Test
+  @Tag("long")
   void aPreviewRefusesTheResultsThatTheRunWouldRefuse() {
     try (Worker _ =
         console.client().worker().handle(CHARGE, (account, _) -> book(account)).start()) {

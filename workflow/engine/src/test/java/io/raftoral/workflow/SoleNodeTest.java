@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftoral.transport.testing.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,6 +38,7 @@ class SoleNodeTest {
   }
 
   @Test
+  @Tag("long")
   void twoOfThemShareAMachine() {
     try (RaftoralNode one = in("one", Raftoral.node()).start();
         RaftoralNode two = in("two", Raftoral.node()).start()) {
@@ -55,6 +57,7 @@ class SoleNodeTest {
   }
 
   @Test
+  @Tag("long")
   void itGrowsToThreeAndThenNeedsItsSettings() {
     for (int start = 0; start < 2; start++) {
       try (RaftoralNode alone = in("n1", Raftoral.node()).start()) {

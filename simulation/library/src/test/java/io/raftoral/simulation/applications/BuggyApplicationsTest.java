@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -68,6 +69,7 @@ class BuggyApplicationsTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("long")
   void theBugIsFoundShrunkAndExplained(Bug bug) {
     for (long search = SEED; search < SEED + SEARCHES; search++) {
       Optional<FaultPlan> found =

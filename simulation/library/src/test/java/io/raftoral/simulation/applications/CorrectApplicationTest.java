@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -101,6 +102,7 @@ class CorrectApplicationTest {
 
   @ParameterizedTest
   @CsvSource({"1, false", "2, false", "3, false", "3, true", "5, true"})
+  @Tag("long")
   void passesUnderEveryPlan(int nodes, boolean everyNodeOwns) {
     BuggyApplicationsTest.plans(
             10 * BuggyApplicationsTest.SEED + nodes, BuggyApplicationsTest.TRIES_OF_CORRECT_CODE)

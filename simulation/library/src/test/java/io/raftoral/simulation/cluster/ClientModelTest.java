@@ -44,6 +44,7 @@ import net.jqwik.api.Tuple;
 import net.jqwik.api.sessions.JqwikSession;
 import org.assertj.core.api.SoftAssertions;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -158,6 +159,7 @@ class ClientModelTest {
   }
 
   @Test
+  @Tag("long")
   void aRestartedParentGetsOnlyItsOwnChild() {
     ParentHistory.Action[] actions = ParentHistory.Action.values();
     for (long seed = FIRST_SEED; seed < FIRST_SEED + HISTORIES / 2; seed++) {

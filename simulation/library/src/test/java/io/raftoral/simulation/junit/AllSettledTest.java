@@ -12,6 +12,7 @@ import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,6 +60,7 @@ class AllSettledTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 2})
+  @Tag("long")
   void aFailureStopsNoOtherTaskWheneverTheLeaderDies(int atOnce) {
     cluster
         .everyStepOf(Nightly::run, "n", List.of(2, -1, 0, 3), atOnce)

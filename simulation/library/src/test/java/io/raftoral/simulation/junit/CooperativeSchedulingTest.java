@@ -239,6 +239,7 @@ class CooperativeSchedulingTest {
 
   @ParameterizedTest
   @EnumSource(Disaster.class)
+  @Tag("long")
   void boundedFanOutSendsEachMailOnceWithACrashAtEveryStep(Disaster disaster) {
     cluster
         .everyStepOf(Campaign::run, "w", 7, 3)

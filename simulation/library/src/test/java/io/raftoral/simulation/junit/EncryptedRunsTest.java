@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -71,6 +72,7 @@ class EncryptedRunsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"leader", "every-node"})
+  @Tag("long")
   void encryptedRunsRecoverFromEveryStep(String owners) {
     SimulatedCluster cluster =
         SimulatedCluster.of(3)

@@ -32,6 +32,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -230,6 +231,7 @@ class FaultTargetsTest {
   }
 
   @Test
+  @Tag("long")
   void theCallFaultsOfAHundredPlansRepeatEachOfTwentyCalls() {
     String steps = String.join(" ", Collections.nCopies(20, "charge"));
     Set<String> repeated = new HashSet<>();

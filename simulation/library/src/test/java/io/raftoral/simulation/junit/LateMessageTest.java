@@ -26,6 +26,7 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -508,6 +509,7 @@ class LateMessageTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"next step", "waits", "recovers", "long fallback"})
+  @Tag("long")
   void anUpdateRunsIfTheCodeCarriesOn(String form) {
     inBothModes(
         VirtualCluster.of(3).register(Seat.class),

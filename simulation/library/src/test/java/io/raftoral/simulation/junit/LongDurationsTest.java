@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Virtual time advances by years without skipping any due work. */
@@ -97,6 +98,7 @@ class LongDurationsTest {
   }
 
   @Test
+  @Tag("long")
   void aRequestScheduledAfterTheRunEndsDoesNotFailTheTest() {
     try (SimulatedCluster cluster = SimulatedCluster.of(3).register(SLEEPER).build().open()) {
       cluster

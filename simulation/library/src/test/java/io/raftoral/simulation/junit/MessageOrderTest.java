@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -85,6 +86,7 @@ class MessageOrderTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"sleep", "await", "receive", "race", "child"})
+  @Tag("long")
   void anAuctionClosesOnTimeBehindSlowHandlers(String form) {
     var auction =
         type(

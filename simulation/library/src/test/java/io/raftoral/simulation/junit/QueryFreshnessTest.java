@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -271,6 +272,7 @@ class QueryFreshnessTest {
 
   /** Each request is followed by a query. The fault is injected between the two. */
   @Test
+  @Tag("long")
   void queriesAreCurrentAfterACrashAtEveryStep() {
     for (Runnable crash :
         List.<Runnable>of(() -> cluster.restart(cluster.killLeader()), cluster::restartAll)) {

@@ -14,6 +14,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -89,6 +90,7 @@ class ReceiveOrderTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"guarded", "race", "timer", "condition", "nested loser", "all", "nested"})
+  @Tag("long")
   void aValidatorSeesWhatTheCodeDidWithTheSignal(String form) {
     for (int seed = 1; seed <= 8; seed++) {
       for (Owners owners : List.of(Owners.LEADER, Owners.EVERY_NODE)) {

@@ -39,6 +39,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -542,6 +543,7 @@ class SagaStepTest {
   /** Generates three undoable parts and a last step, with faults, a stop and a crash. */
   @ParameterizedTest
   @MethodSource("seeds")
+  @Tag("long")
   void everySagaIsCompleteOrUndoneWithoutAWarning(int seed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<String> names = List.of("a", "b", "c");

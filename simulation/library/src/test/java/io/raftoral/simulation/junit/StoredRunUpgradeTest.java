@@ -39,6 +39,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -525,6 +526,7 @@ class StoredRunUpgradeTest {
   }
 
   @Test
+  @Tag("long")
   void aMessageBetweenAnOldFailureAndItsExceptionIsNoDivergence() {
     try (SimulatedCluster cluster =
         SimulatedCluster.of(3).register(stored(busy())).build().open()) {

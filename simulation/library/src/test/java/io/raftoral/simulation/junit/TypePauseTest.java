@@ -38,6 +38,7 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -354,6 +355,7 @@ class TypePauseTest {
 
   @ParameterizedTest
   @MethodSource("decidedSteps")
+  @Tag("long")
   void anOperatorDecidesOnlyTheCallThatIsHeld(Step step, int heldSeconds, boolean failsOver) {
     open((context, _) -> {
       List<String> results = new ArrayList<>();

@@ -17,6 +17,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class VirtualTimeLimitsTest {
@@ -91,6 +92,7 @@ class VirtualTimeLimitsTest {
   }
 
   @Test
+  @Tag("long")
   void aStartInAFullQueueIsEventuallyRefused() {
     VirtualCluster.of(1)
         .register(Sleeper.class)

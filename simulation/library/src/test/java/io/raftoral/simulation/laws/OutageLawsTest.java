@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,6 +35,7 @@ class OutageLawsTest {
   }
 
   @Test
+  @Tag("long")
   void sampledPaymentsAreRightOrReported() {
     assertThat(new OutageSearch(directory).violations(LongStream.rangeClosed(1, 10).boxed()))
         .isEmpty();

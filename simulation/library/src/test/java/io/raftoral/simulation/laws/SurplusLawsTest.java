@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -47,6 +48,7 @@ class SurplusLawsTest {
    * that no worker has received (32693).
    */
   @Test
+  @Tag("long")
   void formerCounterexamplesObeyTheLaws() {
     Stream<Long> seeds =
         Stream.of(

@@ -7,6 +7,7 @@ import io.raftoral.simulation.laws.UpgradeCase.Era;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -14,6 +15,7 @@ class UpgradeLawsTest {
   private static final List<Long> SAMPLE = LongStream.rangeClosed(55, 62).boxed().toList();
 
   @Test
+  @Tag("long")
   void sampledStoredRunsAreUnaffectedByAnUpgrade(@TempDir Path directory) {
     UpgradeSearch search = new UpgradeSearch(directory);
 

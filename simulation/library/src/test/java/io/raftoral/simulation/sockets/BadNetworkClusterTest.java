@@ -38,6 +38,7 @@ class BadNetworkClusterTest {
   @TempDir private Path directory;
 
   @Test
+  @Tag("long")
   void aPartitionedLeaderIsReplacedAndServesNoStaleReads() {
     try (ProxiedCluster cluster =
             new ProxiedCluster(directory, DEFAULT_LOG_BYTES, RegisterClients.REGISTER);
@@ -83,6 +84,7 @@ class BadNetworkClusterTest {
   }
 
   @Test
+  @Tag("long")
   void flappingAndSlowLinksDoNotStopProgress() {
     try (ProxiedCluster cluster =
             new ProxiedCluster(directory, DEFAULT_LOG_BYTES, RegisterClients.REGISTER);

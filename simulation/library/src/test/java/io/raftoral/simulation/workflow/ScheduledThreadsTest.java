@@ -9,6 +9,7 @@ import java.util.Queue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DeserializationConfig;
@@ -60,6 +61,7 @@ class ScheduledThreadsTest {
   }
 
   @Test
+  @Tag("long")
   void aLibraryLockHeldByAnExternalThreadDoesNotAffectScheduling() throws InterruptedException {
     for (int round = 0; round < 50; round++) {
       AtomicReference<Thread> simulatedThread = new AtomicReference<>();

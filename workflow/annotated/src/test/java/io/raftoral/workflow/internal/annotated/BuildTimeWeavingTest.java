@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,6 +44,7 @@ class BuildTimeWeavingTest {
   @TempDir private Path directory;
 
   @Test
+  @Tag("long")
   void wovenClassesKeepTheirNames() throws Exception {
     Program program =
         new Program(

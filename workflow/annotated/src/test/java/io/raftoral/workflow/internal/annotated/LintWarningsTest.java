@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,6 +41,7 @@ class LintWarningsTest {
   }
 
   @Test
+  @Tag("long")
   void warningsGoToStandardErrorWithoutAProvider() throws Exception {
     assertThat(standardError(entry -> !entry.matches(".*(slf4j-(?!api)|logback-)[^/]*\\.jar")))
         .contains("No SLF4J providers")

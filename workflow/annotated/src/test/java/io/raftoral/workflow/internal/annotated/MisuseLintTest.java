@@ -17,6 +17,7 @@ import java.util.Locale;
 import javax.tools.Diagnostic;
 import javax.tools.JavaFileObject;
 import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -82,6 +83,7 @@ class MisuseLintTest {
 
   @ParameterizedTest
   @FieldSource("FILES")
+  @Tag("long")
   void registrationRejectsWhatJavacRejects(String file) throws IOException {
     List<Program> programs = Programs.readWithMembers(file);
     Programs.assertCompiles(Programs.compile(directory, programs, List.of("-proc:none")));
@@ -89,6 +91,7 @@ class MisuseLintTest {
   }
 
   @Test
+  @Tag("long")
   void buildTimeWeavingChangesNoFindingAboutTimeLimitsAndRetries() throws Exception {
     List<Program> programs =
         Programs.readWithMembers("steps.txt").stream()

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that replicas agree on values, whichever version of Jackson each of them has. */
@@ -39,6 +40,7 @@ class JacksonUpgradeTest {
    * not read as an enum.
    */
   @Test
+  @Tag("long")
   void writesTheBytesOfJackson31() throws IOException {
     Map<String, String> golden = new HashMap<>();
     for (String line : Files.readAllLines(Path.of("src/test/resources/jackson-3.1.tsv"))) {

@@ -19,6 +19,7 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -109,12 +110,14 @@ class PackedApplicationTest {
   }
 
   @Test
+  @Tag("long")
   void librariesInTheSameJarAreNotTheApplicationsCode() throws Exception {
     register(
         "package com.acme.text; public class Codes { public static String of(String s) { return s; } }");
   }
 
   @Test
+  @Tag("long")
   void applicationDefinedRulesApply() throws IOException {
     Path rules = directory.resolve("classes/META-INF/raftoral/lint.rules");
     Files.createDirectories(rules.getParent());

@@ -39,6 +39,7 @@ import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -168,6 +169,7 @@ class TypedClientTest {
   }
 
   @Test
+  @Tag("long")
   void signalsUpdatesAndQueriesAreCalledByMethodReference() {
     Bank bank =
         cents -> {

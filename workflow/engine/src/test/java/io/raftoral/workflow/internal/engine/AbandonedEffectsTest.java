@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -101,6 +102,7 @@ class AbandonedEffectsTest {
   }
 
   @Test
+  @Tag("long")
   void abandoningAnEffectDoesNotAffectOtherBranches() {
     start((context, input) ->
         String.join(
@@ -168,6 +170,7 @@ class AbandonedEffectsTest {
   }
 
   @Test
+  @Tag("long")
   void theNumberOfAbandonedEffectsIsBounded() {
     start((context, input) -> {
       for (int i = 0; ; i++) {

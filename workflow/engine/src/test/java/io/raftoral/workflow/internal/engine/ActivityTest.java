@@ -22,6 +22,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -69,6 +70,7 @@ class ActivityTest {
   }
 
   @Test
+  @Tag("long")
   void aHangingEffectIsVisibleOnEveryNodeAndItsOwnerShowsTheThread() {
     TestCluster cluster = started((context, input) -> call(context, "charge"));
     cluster.world.block();
@@ -134,6 +136,7 @@ class ActivityTest {
   }
 
   @Test
+  @Tag("long")
   void aNewLeaderKnowsAnEffectsErrorAndFirstFailureTime() {
     TestCluster cluster = started((context, input) -> call(context, "charge"));
     cluster.settle();
@@ -150,6 +153,7 @@ class ActivityTest {
   }
 
   @Test
+  @Tag("long")
   void effectProgressCountsAsRunProgress() {
     TestCluster cluster =
         started((context, input) ->
@@ -179,6 +183,7 @@ class ActivityTest {
   }
 
   @Test
+  @Tag("long")
   void everyNodeShowsTheProgressOfARunningEffect() {
     TestCluster cluster =
         started((context, input) ->
@@ -215,6 +220,7 @@ class ActivityTest {
   }
 
   @Test
+  @Tag("long")
   void everyBranchReportsItsActivityAndAStuckOneRepresentsTheRun() {
     TestCluster cluster =
         started((context, input) ->
@@ -277,6 +283,7 @@ class ActivityTest {
   }
 
   @Test
+  @Tag("long")
   void aRunThatSleepsBetweenAttemptsIsStuck() {
     TestCluster cluster = started((context, input) -> call(context, "charge"));
     // The fifth backoff is 16 seconds, which is long enough to suspend the run.

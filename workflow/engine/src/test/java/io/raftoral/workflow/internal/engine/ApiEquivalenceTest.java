@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -208,6 +209,7 @@ class ApiEquivalenceTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("programs")
+  @Tag("long")
   void theJournalIsTheSameAfterEveryNodeHasDied(
       String name, String input, List<Message> messages, Program annotated, Program plain) {
     assertThat(journalAfterCrashes(annotated, input, messages))

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -197,6 +198,7 @@ class BlockedTurnTest {
 
   @ParameterizedTest
   @CsvSource({"-5,0", "5,5"})
+  @Tag("long")
   void anUpdateThatHasBlockedItsRunIsStillValidated(int cents, String total) {
     WorkflowType<?, ?> original = DeployedCluster.build(Original.class, bank);
     RacingCluster run = RacingCluster.running(original);

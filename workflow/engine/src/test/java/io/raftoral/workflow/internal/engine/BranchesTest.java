@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -37,6 +38,7 @@ class BranchesTest extends Scenarios {
   }
 
   @Test
+  @Tag("long")
   void raceTakesTheFirstAndCancelsTheOthersWhichMayCompensate() {
     everywhere(
         (context, input) -> {
@@ -190,6 +192,7 @@ class BranchesTest extends Scenarios {
   }
 
   @Test
+  @Tag("long")
   void pendingBranchesKeepWaitingWhileTheRunIsSuspendedForDays() {
     for (Trouble trouble : Trouble.values()) {
       TestCluster testCluster =

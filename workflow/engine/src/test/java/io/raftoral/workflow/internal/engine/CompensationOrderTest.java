@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -157,6 +158,7 @@ class CompensationOrderTest {
 
   @ParameterizedTest
   @MethodSource("scenarios")
+  @Tag("long")
   void aRefundFollowsItsChargeOrIsReported(Scenario scenario) {
     assertRefundFollowsOrIsReported(Rules.EDITION_3, scenario);
   }
@@ -170,6 +172,7 @@ class CompensationOrderTest {
 
   @ParameterizedTest
   @MethodSource("atLeastOnceScenarios")
+  @Tag("long")
   void aRefundFollowsItsChargeOrIsReportedInAStoredThreadsRun(Scenario scenario) {
     assertRefundFollowsOrIsReported(Rules.THREADS, scenario);
   }

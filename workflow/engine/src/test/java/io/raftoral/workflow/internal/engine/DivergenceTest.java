@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -115,6 +116,7 @@ class DivergenceTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("wrongWays")
+  @Tag("long")
   void aDivergingReplicaIsBlockedAndReportsWhere(
       String name,
       WorkflowType<String, String> diverging,

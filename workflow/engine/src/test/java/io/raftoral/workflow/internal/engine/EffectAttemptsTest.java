@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Effect attempts, their outcomes, and the context that each receives. */
@@ -255,6 +256,7 @@ class EffectAttemptsTest {
   }
 
   @Test
+  @Tag("long")
   void anEffectKnowsWhetherAnotherExecutionMayHaveBegunBefore() {
     TestCluster cluster =
         startWorkflow(

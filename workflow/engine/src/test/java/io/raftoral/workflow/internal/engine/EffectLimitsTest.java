@@ -36,6 +36,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -309,6 +310,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
+  @Tag("long")
   void aProcessWhosePermitsAreRevokedInBatchesDoesNotResendAllRequestsPerBatch() {
     int runs = 1_200;
     TestCluster testCluster = cluster(false, 1, effect -> effect);
@@ -808,6 +810,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
+  @Tag("long")
   void aSuspendedRunKeepsItsQueuePositionAndStaysSuspendedDespiteNodeFailures() {
     for (boolean everyNodeOwns : new boolean[] {false, true}) {
       for (Trouble trouble : Trouble.values()) {

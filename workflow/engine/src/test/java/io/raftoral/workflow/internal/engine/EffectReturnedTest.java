@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An effect whose body has returned is never retried, even if its result cannot be stored. */
@@ -138,6 +139,7 @@ class EffectReturnedTest {
   }
 
   @Test
+  @Tag("long")
   void aNonSerializableResultIsThrownInAStoredEdition1Run() {
     assertExecutedOnce(
         runWithFailover(

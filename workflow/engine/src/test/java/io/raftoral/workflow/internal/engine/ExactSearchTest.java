@@ -16,6 +16,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Searches match exactly, even where the index shortens or normalizes values. */
@@ -101,6 +102,7 @@ class ExactSearchTest {
   }
 
   @Test
+  @Tag("long")
   void groupingReturnsAll365GroupsAndReportsTruncationOfLargerResults() {
     startFailingOrders(0, 365, _ -> "declined");
     RunMatches year = search(RunSearch.ALL.withGroupBy("day"));

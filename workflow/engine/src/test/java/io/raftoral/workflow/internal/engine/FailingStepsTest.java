@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -250,6 +251,7 @@ class FailingStepsTest {
   /** Until a handler waits, its entries name the branch that registered it. */
   @ParameterizedTest
   @MethodSource("handlers")
+  @Tag("long")
   void aWaitingStepCanBeFoundAndRepairedAfterAHandlerHasRun(String place, String handler) {
     WorkflowCode<String, String> code =
         (context, _) -> {
@@ -335,6 +337,7 @@ class FailingStepsTest {
   /** The table is derived from the journal, and activities from the threads. They must agree. */
   @ParameterizedTest
   @MethodSource("seeds")
+  @Tag("long")
   void theGroupsHaveExactlyTheStepsThatTheRunIsRetrying(int seed) {
     Random random = new Random(seed);
     List<Integer> kinds = random.ints(3, 0, 4).boxed().toList();

@@ -27,6 +27,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -325,6 +326,7 @@ class HandlersTest extends Scenarios {
   }
 
   @Test
+  @Tag("long")
   void aHandlerThatFillsTheJournalLeavesRoomForTheOutcomeOfTheEffect() {
     TestCluster testCluster =
         TestCluster.of(

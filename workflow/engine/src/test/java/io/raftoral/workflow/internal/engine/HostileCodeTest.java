@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the engine with application values, exceptions and callbacks whose own methods throw. */
@@ -159,6 +160,7 @@ class HostileCodeTest {
   }
 
   @Test
+  @Tag("long")
   void aTimeoutNeverProvesThatAnAtMostOnceEffectDidNotRun() {
     AtomicInteger executions = new AtomicInteger();
     TestCluster[] currentCluster = new TestCluster[1];

@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -56,6 +57,7 @@ class IndexBudgetTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("long")
   void openAndRecentRunsAreFoundAndTheRestIsReportedAsOmitted(boolean builtBeforeTheRuns) {
     if (builtBeforeTheRuns) {
       assertThat(search(RunSearch.ALL).index().complete()).isTrue();
@@ -76,6 +78,7 @@ class IndexBudgetTest {
   }
 
   @Test
+  @Tag("long")
   void aSearchForOpenRunsSaysSoWhenEvenThoseExceedTheBudget() {
     start("open-", RUNS, true);
 
@@ -94,6 +97,7 @@ class IndexBudgetTest {
   }
 
   @Test
+  @Tag("long")
   void theIndexIsCompleteAgainOnceRetentionHasDeletedEnoughRuns() {
     start("finished-", RUNS, false);
     assertThat(search(RunSearch.ALL).index().omitted()).isPositive();

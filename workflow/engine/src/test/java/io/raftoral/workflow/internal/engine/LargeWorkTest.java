@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.assertj.core.util.introspection.FieldSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -147,6 +148,7 @@ class LargeWorkTest {
   }
 
   @Test
+  @Tag("long")
   void aLargeInboxReachesTheNextRunInOrderThroughAFailover() {
     TestCluster cluster =
         withPausedQueue(
@@ -425,6 +427,7 @@ class LargeWorkTest {
   }
 
   @Test
+  @Tag("long")
   void aLargeFamilyIsReportedAndEndsInStepsWithoutStartingAnyChild() {
     TestCluster cluster = withQueuedChildren(10_100);
     assertThat(warnings(cluster))

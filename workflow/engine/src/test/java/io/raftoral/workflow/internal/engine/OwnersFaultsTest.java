@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -34,6 +35,7 @@ class OwnersFaultsTest {
   private int effectCount;
 
   @Test
+  @Tag("long")
   void effectsRunOnOneNodeAtATimeAndJournalsStayConsistent() {
     for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
       run(seed, program.shared(3));

@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -281,6 +282,7 @@ class PermitReuseTest extends Scenarios {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
+  @Tag("long")
   void operatorActionsNeverExceedTheLimitWastePermitsOrStarveEffects(long seed) {
     Random random = new Random(seed);
     callMs = () -> 1 + random.nextInt(random.nextInt(20) == 0 ? 40 : 12);

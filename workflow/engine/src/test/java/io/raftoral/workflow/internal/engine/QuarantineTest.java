@@ -20,6 +20,7 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -254,6 +255,7 @@ class QuarantineTest {
     "branch,false",
     "branch,true"
   })
+  @Tag("long")
   void theResponsibleRunIsQuarantinedAndTheOthersFinish(String kind, boolean everyNodeOwns) {
     open(3, everyNodeOwns);
     IntStream.range(0, 12).forEach(i -> start("innocent-" + i, "slow"));

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -182,6 +183,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
+  @Tag("long")
   void theReportedStartRateSurvivesNodeFailuresAndDecaysWhenIdle() {
     for (Trouble trouble : Trouble.values()) {
       TestCluster testCluster = cluster(QueueLimits.NONE.withRate(4, Duration.ofSeconds(1)));
@@ -224,6 +226,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
+  @Tag("long")
   void longQueuesWithManyKeysKeepTheirOrderDespiteRemovalsAndFailures() {
     for (Trouble trouble : Trouble.values()) {
       TestCluster testCluster = cluster(QueueLimits.atMost(10).withRunningPerKey(1));
@@ -669,6 +672,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
+  @Tag("long")
   void manyEligibleRunsStartInBatches() {
     TestCluster testCluster = cluster();
     setLimits(testCluster, QueueLimits.NONE);

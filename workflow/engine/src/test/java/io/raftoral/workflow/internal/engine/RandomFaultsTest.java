@@ -7,6 +7,7 @@ import io.raftoral.workflow.internal.engine.cluster.EngineConfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,6 +31,7 @@ class RandomFaultsTest {
   private final ProgramWorkflow program = new ProgramWorkflow();
 
   @Test
+  @Tag("long")
   void theRulesHoldUnderRandomFaults() {
     for (int seed = 1; seed <= SEEDS; seed++) {
       // With even seeds, a run is suspended as soon as it waits for a timer.

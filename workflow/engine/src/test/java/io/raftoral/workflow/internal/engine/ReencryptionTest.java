@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -139,6 +140,7 @@ class ReencryptionTest extends QueueScenarios {
   }
 
   @Test
+  @Tag("long")
   void aLargeInboxIsReencryptedOverSeveralContinuations() {
     String large = "x".repeat(900_000);
     TestCluster testCluster =

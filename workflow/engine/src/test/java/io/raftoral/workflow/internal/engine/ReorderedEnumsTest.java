@@ -19,6 +19,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -49,6 +50,7 @@ class ReorderedEnumsTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
+  @Tag("long")
   void aLoopVisitsEachConstantOnceAcrossDeploymentsThatReorderThem(int seed) throws Exception {
     Random random = new Random(seed);
     String first = shuffled(random);
@@ -97,6 +99,7 @@ class ReorderedEnumsTest {
 
   @ParameterizedTest
   @CsvSource({"false,false", "false,true", "true,false", "true,true"})
+  @Tag("long")
   void aRestartKeepsTheOrderOfItsSource(boolean hasContinued, boolean deletesSources)
       throws Exception {
     DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, build("CADEB"));

@@ -28,6 +28,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -728,6 +729,7 @@ class ReplayGateTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"compatible", "incompatible", "without the type"})
+  @Tag("long")
   void theCheckOutlastsAnOutageOfThePayloadStore(String build) {
     FaultyStore store = startWithALargeOrder();
     store.fault = "fails";

@@ -98,6 +98,7 @@ class RetentionTest {
   }
 
   @Test
+  @Tag("long")
   void runsThatFinishedBetweenPassesDoNotEnlargeTheNextBatch() {
     TestCluster singleNode =
         program.on(TestCluster.of(1, config -> config.withRetentionMs(10_000), program.type));
@@ -266,6 +267,7 @@ class RetentionTest {
   }
 
   @Test
+  @Tag("long")
   void aChildIsRetainedUntilItsParentEndsWithoutDelayingOtherRemovals() {
     WorkflowType<String, String> parent =
         WorkflowType.of(

@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -206,6 +207,7 @@ class RunMemoryTest extends Scenarios {
 
   @ParameterizedTest(name = "every node owns runs: {0}")
   @ValueSource(booleans = {false, true})
+  @Tag("long")
   void aBacklogOfLargeInputsStaysWithinTheBudgetAndDrains(boolean everyNodeOwns) {
     TestCluster testCluster = cluster(everyNodeOwns, this::callService);
     startAll(testCluster, LARGE_VALUE);
@@ -218,6 +220,7 @@ class RunMemoryTest extends Scenarios {
 
   @ParameterizedTest
   @EnumSource(names = {"LEADER_CRASHES", "ALL_RESTART", "SNAPSHOT"})
+  @Tag("long")
   void theBudgetHoldsDuringRecoveryAndFailover(Trouble trouble) {
     TestCluster testCluster = cluster(false, this::callService);
     startAll(testCluster, LARGE_VALUE);
@@ -243,6 +246,7 @@ class RunMemoryTest extends Scenarios {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("long")
   void valuesReceivedAfterTheStartCountAgainstTheBudget(LargeValue source) {
     TestCluster testCluster =
         cluster(

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A saga is compensated when its run times out or reaches the journal limit. */
@@ -197,6 +198,7 @@ class SagaLimitsTest {
   }
 
   @Test
+  @Tag("long")
   void aSagaIsCompensatedWhenItsJournalIsFull() {
     start((context, input) -> endlessSaga(context), HOUR);
     assertThat(calls().stream().filter("charge"::equals)).hasSize(98);
@@ -207,6 +209,7 @@ class SagaLimitsTest {
   }
 
   @Test
+  @Tag("long")
   void compensationAlsoHasAJournalLimit() {
     start(
         (context, input) ->
@@ -224,6 +227,7 @@ class SagaLimitsTest {
   }
 
   @Test
+  @Tag("long")
   void endingItsChildrenLeavesASagaRoomToCompensate() {
     WorkflowType<String, String> child =
         WorkflowType.<String, String>of("child", 1, String.class, String.class, (_, in) -> in);

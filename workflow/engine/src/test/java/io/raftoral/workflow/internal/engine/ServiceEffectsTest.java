@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -284,6 +285,7 @@ class ServiceEffectsTest {
 
   @ParameterizedTest
   @ValueSource(classes = {OwnEffect.class, PlainCall.class})
+  @Tag("long")
   void aStoredEdition1RunRecordsItsNewCallsIfTheClassOptsIn(Class<?> before) {
     Account account = new Account(ledger);
     for (OldRules rules : List.of(OldRules.EDITION_1, OldRules.THREADS)) {

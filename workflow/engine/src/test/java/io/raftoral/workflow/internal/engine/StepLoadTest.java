@@ -26,6 +26,7 @@ import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -255,6 +256,7 @@ class StepLoadTest extends QueueScenarios {
 
   @ParameterizedTest(name = "loaded and waiting before: {0}")
   @ValueSource(booleans = {false, true})
+  @Tag("long")
   void runsWhoseStepsAllFailAtOnceStayWithinTheBudget(boolean wakeTogether) {
     long budgetBytes = 2_000_000;
     long[] mostUsed = {0};
@@ -404,6 +406,7 @@ class StepLoadTest extends QueueScenarios {
 
   @ParameterizedTest(name = "sent before the failover: {0}, in a branch: {1}")
   @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  @Tag("long")
   void theTotalTimeoutOfAThrottledStepStartsWhenAnyOwnerSendsIt(boolean isSent, boolean forks) {
     TestCluster testCluster =
         cluster(

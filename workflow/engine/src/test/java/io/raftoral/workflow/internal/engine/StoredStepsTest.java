@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -125,6 +126,7 @@ class StoredStepsTest {
 
   @ParameterizedTest
   @EnumSource(names = {"THREADS", "EDITION_1"})
+  @Tag("long")
   void serviceCallsStayStepsInAStoredEdition1RunThatHasRecordedOne(Rules rules) {
 
     assertCallsStaySteps(order -> order.withOldRules(rules.stored()).withEdition(3));

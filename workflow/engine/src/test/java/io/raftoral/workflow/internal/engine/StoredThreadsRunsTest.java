@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -39,6 +40,7 @@ class StoredThreadsRunsTest extends Scenarios {
   }
 
   @Test
+  @Tag("long")
   void allJoinsItsBranchesInTheirOrderWhicheverEndsFirst() {
     everywhere(
         (context, input) -> {
@@ -96,6 +98,7 @@ class StoredThreadsRunsTest extends Scenarios {
   }
 
   @Test
+  @Tag("long")
   void aBranchThatFailsCancelsItsSiblingsAndBranchesNest() {
     everywhere(
         (context, input) -> {
@@ -118,6 +121,7 @@ class StoredThreadsRunsTest extends Scenarios {
   }
 
   @Test
+  @Tag("long")
   void effectsOfBranchesRunConcurrentlyWithDistinctKeys() {
     TestCluster testCluster =
         started((context, input) -> {
@@ -163,6 +167,7 @@ class StoredThreadsRunsTest extends Scenarios {
   }
 
   @Test
+  @Tag("long")
   void theBranchConcurrencyLimitHoldsOnAnyNode() {
     everywhere(
         (context, input) -> {
@@ -186,6 +191,7 @@ class StoredThreadsRunsTest extends Scenarios {
   }
 
   @Test
+  @Tag("long")
   void pendingBranchesKeepWaitingWhileTheRunIsSuspendedForDays() {
     for (Trouble trouble : Trouble.values()) {
       TestCluster testCluster =
@@ -210,6 +216,7 @@ class StoredThreadsRunsTest extends Scenarios {
   }
 
   @Test
+  @Tag("long")
   void branchesDoNotSeeAssignmentsOfHandlers() {
     everywhere(
         (context, input) -> {
@@ -274,6 +281,7 @@ class StoredThreadsRunsTest extends Scenarios {
   }
 
   @Test
+  @Tag("long")
   void anEffectKeepsItsKeyAcrossAFailoverEvenIfAHandlerRan() {
     TestCluster testCluster =
         started((context, input) -> {
@@ -294,6 +302,7 @@ class StoredThreadsRunsTest extends Scenarios {
   }
 
   @Test
+  @Tag("long")
   void handlersRunDuringAnAtMostOnceEffectWithoutRepeatingIt() {
     TestCluster testCluster =
         started((context, input) -> {
@@ -311,6 +320,7 @@ class StoredThreadsRunsTest extends Scenarios {
   }
 
   @Test
+  @Tag("long")
   void aHandlerThatFailsWaitsForTheOutcomeOfTheEffectAndFailsTheRun() {
     TestCluster testCluster =
         started((context, input) -> {

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -94,6 +95,7 @@ class SuspendOnTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("long")
   void aBugWaitsForFixedCode(OwnersMode owners) {
     for (String place : List.of("entry", "saga", "branch", "handler")) {
       world.clear();
@@ -199,6 +201,7 @@ class SuspendOnTest {
   }
 
   @Test
+  @Tag("long")
   void anAtMostOnceEffectInAnotherBranchFinishesFirst() {
     AtomicBoolean broken = new AtomicBoolean(true);
     World[] bank = new World[1];

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -69,6 +70,7 @@ class TimeOrderedExpiryTest {
           });
 
   @Test
+  @Tag("long")
   void deletingARunTakesLessThanATenthOfAStoreRead() {
     int runs = 1_000;
     TestCluster threeNodes = newCluster(3, POLICY);

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -153,6 +154,7 @@ class ToleratedChangesTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("long")
   void aFieldAddedToAChildInputIsTolerated(OwnersMode owners) {
     WorkflowType<Cart, String> oldChild =
         WorkflowType.of("child", 1, Cart.class, String.class, (context, cart) -> cart.customer());

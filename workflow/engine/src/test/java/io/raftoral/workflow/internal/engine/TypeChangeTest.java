@@ -6,6 +6,7 @@ import io.raftoral.workflow.ReplayCheck;
 import java.nio.file.Path;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +47,7 @@ class TypeChangeTest {
           [Request|Order];             {'order':{'id':2}}; in[.order|].id; 2;      another class
           Widened;                     {'n':1,'time':5};  in.time;         PT5S;
           """)
+  @Tag("long")
   void aChangedInputTypeKeepsItsMeaningOrIsReported(
       String type, String input, String value, String result, @Nullable String problem) {
     check(
@@ -94,6 +96,7 @@ class TypeChangeTest {
           String code = "A"[|, added = "B"]        # code                #
           String code = "A"[, removed = "B"|]      # code                #
           """)
+  @Tag("long")
   void aChangedExceptionKeepsItsMeaningOrIsReported(
       String fields, String value, @Nullable String problem) {
     check(

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -95,6 +96,7 @@ class UnmarkedStepTest {
 
   /** The end of a handler that has not waited names the main branch. */
   @Test
+  @Tag("long")
   void aHandlerThatEndedDuringTheStepDoesNotHideIt() {
     World[] bank = new World[1];
     AtomicBoolean repaired = new AtomicBoolean();
@@ -139,6 +141,7 @@ class UnmarkedStepTest {
   }
 
   @Test
+  @Tag("long")
   void anAtMostOnceEffectInFlightIsNotRepeated() {
     World[] bank = new World[1];
     AtomicBoolean repaired = new AtomicBoolean();

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -265,6 +266,7 @@ class UnreadableHistoryTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("long")
   void aRenamedExceptionBlocks(OwnersMode owners) {
     assertRollbackBlocks(
         owners, withoutDeclined(), build(Voucher.class, world), "the failure of effect redeem");
@@ -286,6 +288,7 @@ class UnreadableHistoryTest {
 
   @ParameterizedTest
   @ValueSource(ints = {Format.FIRST, 3, Format.NEWEST})
+  @Tag("long")
   void aStoredEdition1RunCanCatchAResultThatItsOwnBuildCannotDecode(int format) {
     WorkflowType<?, ?> type =
         saga(context -> {

@@ -48,6 +48,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -193,6 +194,7 @@ class VirtualThreadsTest {
   }
 
   @Test
+  @Tag("long")
   void branchesOnRealThreadsSurviveLeaderChanges() throws Exception {
     driver.open(
         2,

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -115,6 +116,7 @@ class RaftoralMetricsTest {
   }
 
   @Test
+  @Tag("long")
   void eachQueueHasMetersIncludingPreexistingQueues() {
     WorkflowType<Integer, Integer> order = ORDER;
     try (RaftoralNode node = startNodeWithMetrics()) {
@@ -147,6 +149,7 @@ class RaftoralMetricsTest {
   }
 
   @Test
+  @Tag("long")
   void aNodeThatIsClosedAndOpenedAgainIsMeasuredAgain() {
     double before;
     try (RaftoralNode node = startNodeWithMetrics()) {

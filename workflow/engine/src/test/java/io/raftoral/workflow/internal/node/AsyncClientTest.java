@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -52,6 +53,7 @@ class AsyncClientTest {
   }
 
   @Test
+  @Tag("long")
   void pendingCallsSurviveALeaderFailoverAndEachSignalArrivesOnce() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3, COLLECT).startAll();
         RaftoralClient client = cluster.remote()) {

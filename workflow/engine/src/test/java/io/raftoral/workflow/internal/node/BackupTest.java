@@ -34,6 +34,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.SynchronousQueue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -127,6 +128,7 @@ class BackupTest {
   }
 
   @Test
+  @Tag("long")
   void clusterRestoredUnderOtherNodeNamesStartsWorkflows() {
     Path file = directory.resolve("backup");
     try (TestCluster old = cluster("old", 3).startAll()) {
@@ -167,6 +169,7 @@ class BackupTest {
   }
 
   @Test
+  @Tag("long")
   void queuesAreRestoredWithTheirWaitersAndPermits() {
     Path file = directory.resolve("backup");
     Duration permitTimeout = Duration.ofSeconds(QueueLimits.MIN_KEPT_SECONDS);
@@ -241,6 +244,7 @@ class BackupTest {
   }
 
   @Test
+  @Tag("long")
   void aSurvivorsDataServesAsABackupAfterQuorumLoss() {
     Path file = directory.resolve("backup");
     try (TestCluster old = cluster("old", 3).startAll()) {
@@ -264,6 +268,7 @@ class BackupTest {
   }
 
   @Test
+  @Tag("long")
   void aNodeThatWasNotRestoredWithTheOthersIsKeptOutAndJoinsWithABackupOfTheNewCluster()
       throws IOException {
     Path file = directory.resolve("backup");
@@ -302,6 +307,7 @@ class BackupTest {
   }
 
   @Test
+  @Tag("long")
   void aDamagedBackupIsRefusedBeforeAnythingIsWritten() throws IOException {
     Path file = directory.resolve("backup");
     try (TestCluster old = cluster("old", 1)) {

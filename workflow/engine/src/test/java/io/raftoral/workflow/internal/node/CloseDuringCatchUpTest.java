@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -87,6 +88,7 @@ class CloseDuringCatchUpTest {
   }
 
   @Test
+  @Tag("long")
   void closeWaitsForTheSnapshotBeingInstalled() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3, LENGTH)) {
       cluster.others = (_, builder) -> builder.logBytes(NodeSettings.MIN_LOG_BYTES);
@@ -127,6 +129,7 @@ class CloseDuringCatchUpTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("long")
   void closingLeaderTransfersLeadershipToTheMemberThatIsNotReplaying(boolean everyNode)
       throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3, LENGTH)) {

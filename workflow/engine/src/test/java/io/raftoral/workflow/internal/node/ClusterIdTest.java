@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,6 +47,7 @@ class ClusterIdTest {
   }
 
   @Test
+  @Tag("long")
   void aNewClusterWithTheSameNameUsesDifferentIdempotencyKeys() {
     List<String> keys = new ArrayList<>();
     for (String dataDirectory : List.of("former", "fresh")) {
@@ -77,6 +79,7 @@ class ClusterIdTest {
   }
 
   @Test
+  @Tag("long")
   void aRestoredClusterHasTheKeysOfTheOldOneUnlessItHasAnotherName() {
     Path file = directory.resolve("backup");
     String old;

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,6 +59,7 @@ class ClusterMetricsTest {
   }
 
   @Test
+  @Tag("long")
   void theLeaderReportsTheNumberOfUnresponsiveMembers() {
     RaftoralNode leader = cluster.leader();
     await().atMost(TestCluster.MAX_WAIT).until(() -> leads(leader) == 1);

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -98,6 +99,7 @@ class ClusterQueriesTest {
 
   @ParameterizedTest
   @CsvSource({"LEADER", "EVERY_NODE"})
+  @Tag("long")
   void queriesSeeAllEarlierRequests(Owners owners) {
     try (TestCluster cluster = new TestCluster(directory, 3, WorkflowType.of(Account.class))) {
       cluster.owners = owners;

@@ -32,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -136,6 +137,7 @@ class ClusterTest {
   }
 
   @Test
+  @Tag("long")
   void refusalsSayWhyOnEveryNode() {
     try (TestCluster cluster = cluster().startAll();
         RaftoralClient remote = cluster.remote()) {
@@ -171,6 +173,7 @@ class ClusterTest {
   }
 
   @Test
+  @Tag("long")
   void callsContinueWhenTheLeaderIsKilled() throws Exception {
     try (TestCluster cluster = cluster().startAll();
         RaftoralClient remote = cluster.remote()) {
@@ -256,6 +259,7 @@ class ClusterTest {
   }
 
   @Test
+  @Tag("long")
   void aKilledNodeStartsAgainFromItsDirectoryAtOnce() {
     try (TestCluster cluster = cluster().startAll()) {
       cluster.leader().client().start(ORDER, "1", new Order("x", 1)).result();
@@ -273,6 +277,7 @@ class ClusterTest {
   }
 
   @Test
+  @Tag("long")
   void runsContinueWhenAllNodesWereKilled() throws Exception {
     try (TestCluster cluster = cluster().startAll();
         RaftoralClient remote = cluster.remote()) {
@@ -316,6 +321,7 @@ class ClusterTest {
   }
 
   @Test
+  @Tag("long")
   void aMinorityRejectsNewRequestsWithTheReason() {
     try (TestCluster cluster = cluster().startAll()) {
       var started = cluster.leader().client().start(ORDER, "1", new Order("x", 1));

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,6 +48,7 @@ class CopiedDirectoryTest {
   }
 
   @Test
+  @Tag("long")
   void theOriginalNodeStaysAndItsPeersReportTheDuplicate() throws IOException {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
       cluster.startAll();
@@ -104,6 +106,7 @@ class CopiedDirectoryTest {
    * connection still appears open.
    */
   @Test
+  @Tag("long")
   void aRestartedNodeIsAcceptedImmediately() {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
       cluster.startAll();

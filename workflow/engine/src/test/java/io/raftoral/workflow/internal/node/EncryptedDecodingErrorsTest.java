@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -141,6 +142,7 @@ class EncryptedDecodingErrorsTest {
   }
 
   @Test
+  @Tag("long")
   void onlyPlaintextIsQuoted(@TempDir Path data) {
     try (RaftoralNode node = start(data);
         RaftoralClient keyless =

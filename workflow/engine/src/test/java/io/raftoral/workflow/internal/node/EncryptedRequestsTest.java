@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -72,6 +73,7 @@ class EncryptedRequestsTest {
   }
 
   @Test
+  @Tag("long")
   void theLongestValueFits() {
     String name = "x".repeat((2 << 20) - 100);
     WorkflowHandle<String> run = client.start(TYPE, "long", new Order(name, 1));

@@ -30,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -131,6 +132,7 @@ class ExactlyOnceTest {
   }
 
   @Test
+  @Tag("long")
   void requestsThroughEveryNodeTakeEffectOnceWhileLeadersDie() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3, COLLECTOR, POLLER).startAll()) {
       cluster.leader();

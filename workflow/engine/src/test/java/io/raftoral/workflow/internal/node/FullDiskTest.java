@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -98,6 +99,7 @@ class FullDiskTest {
   }
 
   @Test
+  @Tag("long")
   void unlimitedRetentionCausesAWarningBeforeTheDiskIsFull() {
     for (int run = 0; run < 100; run++) {
       assertThat(client().start(ECHO, "kept-" + run, run).result()).isEqualTo(run);
@@ -129,6 +131,7 @@ class FullDiskTest {
   }
 
   @Test
+  @Tag("long")
   void noRunStartsWhileAllDisksAreFull() {
     freeMib.replaceAll((name, free) -> 20L);
 

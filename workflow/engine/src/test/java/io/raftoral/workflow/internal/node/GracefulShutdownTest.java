@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -91,6 +92,7 @@ class GracefulShutdownTest {
   }
 
   @Test
+  @Tag("long")
   void leadershipIsTransferredOnRequest() {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
       cluster.startAll();
@@ -112,6 +114,7 @@ class GracefulShutdownTest {
 
   /** A leader knows of no active follower directly after its election, or a quorum check. */
   @Test
+  @Tag("long")
   void aNewLeaderCanTransferLeadershipAtOnce() {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
       cluster.others = (_, builder) -> builder.electionTimeout(Duration.ofSeconds(2));
@@ -133,6 +136,7 @@ class GracefulShutdownTest {
 
   /** A node that has just stopped still appears recently active and fully caught up. */
   @Test
+  @Tag("long")
   void leadershipIsTransferredToALiveNode() {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
       cluster.startAll();

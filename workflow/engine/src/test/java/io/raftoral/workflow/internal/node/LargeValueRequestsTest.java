@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -105,6 +106,7 @@ class LargeValueRequestsTest {
   }
 
   @Test
+  @Tag("long")
   void theSizeOfAValueDoesNotChangeWhatASearchFinds() {
     Random random = new Random(1);
     Map<String, Order> orders = new TreeMap<>();

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,6 +59,7 @@ class LongWaitTest {
   }
 
   @Test
+  @Tag("long")
   void aRunThatNoNodeCanRunSaysWhy() {
     TestCluster cluster = new TestCluster(directory, 1, WAITING).startAll();
     cluster.leader().client().start(WAITING, "w", "");

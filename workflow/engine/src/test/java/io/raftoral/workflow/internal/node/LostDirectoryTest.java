@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -91,6 +92,7 @@ class LostDirectoryTest {
   }
 
   @Test
+  @Tag("long")
   void everyNodeInTurnLosesItsDirectoryAndNothingIsMissing() {
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll()) {
       int ended;
@@ -161,6 +163,7 @@ class LostDirectoryTest {
   }
 
   @Test
+  @Tag("long")
   void aLearnerRecoversFromLosingItsDirectory() {
     String address = "127.0.0.1:" + FreePorts.next();
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll();
@@ -197,6 +200,7 @@ class LostDirectoryTest {
   }
 
   @Test
+  @Tag("long")
   void aWipedNodeCanRecoverFromABackupOfTheRunningCluster() {
     Path file = directory.resolve("backup");
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll();
@@ -216,6 +220,7 @@ class LostDirectoryTest {
 
   /** Also tests the runbook's recovery procedure. */
   @Test
+  @Tag("long")
   void aNodeWithDataDoesNotFollowAClusterBootstrappedWithoutIt() {
     Path file = directory.resolve("backup");
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll()) {

@@ -26,6 +26,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,6 +63,7 @@ class MembershipTest {
   }
 
   @Test
+  @Tag("long")
   void aDeadNodesReplacementCountsTowardsTheQuorum() {
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll();
         RaftoralClient client = cluster.remote()) {
@@ -90,6 +92,7 @@ class MembershipTest {
   }
 
   @Test
+  @Tag("long")
   void joinedAndInitialMembersReconnectAfterAllWereKilled() {
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll()) {
       cluster.leader().client().addNode("n4", fourthAddress);
@@ -113,6 +116,7 @@ class MembershipTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("long")
   void anInitialMemberFollowsALeaderThatJoinedWhileItWasDown(boolean withoutItsData)
       throws IOException {
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll();
@@ -150,6 +154,7 @@ class MembershipTest {
   }
 
   @Test
+  @Tag("long")
   void aNodeThatJoinsARestoredClusterTakesOverItsOriginAndNotTheOldMembers() {
     Path file = directory.resolve("backup");
     Backup backup;

@@ -29,6 +29,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -119,6 +120,7 @@ class NodeBootstrapTest {
   }
 
   @Test
+  @Tag("long")
   void wipedMajorityOfInitialMembersCatchesUpAfterTheThirdHasRestarted() {
     bootstrapAndAddNodes(List.of("n1", "n2", "n3"), "n4", "n5");
     node("n3").kill();
@@ -169,6 +171,7 @@ class NodeBootstrapTest {
   }
 
   @Test
+  @Tag("long")
   void clusterThatMovedEntirelyReconnectsAndStoresTheNewAddresses() {
     bootstrapAndAddNodes(List.of("n1", "n2"), "n3");
     List<String> names = List.copyOf(nodes.keySet());
@@ -213,6 +216,7 @@ class NodeBootstrapTest {
   }
 
   @Test
+  @Tag("long")
   void nodesDoNotBootstrapWhenTwoDisksAreLostWhileTheThirdNodeIsDown() {
     THREE.forEach(name -> start(withoutPolicy(name).electionTimeout(Duration.ofMillis(500))));
     node("n3").client().start(TWICE, "paid", 21).result();
@@ -231,6 +235,7 @@ class NodeBootstrapTest {
   }
 
   @Test
+  @Tag("long")
   void grownClusterAcceptsItsCurrentMembersAsPeers() {
     bootstrapAndAddNodes(List.of("n1"), "n2", "n3");
     killNodes();
@@ -259,6 +264,7 @@ class NodeBootstrapTest {
   }
 
   @Test
+  @Tag("long")
   void initialMembersRestartWithJoinWhileNoOtherMemberIsRunning() {
     bootstrapAndAddNodes(List.of("n1", "n2"));
     killNodes();
@@ -267,6 +273,7 @@ class NodeBootstrapTest {
   }
 
   @Test
+  @Tag("long")
   void addedMemberOfAnotherClusterWithTheSameNamesDoesNotStopAHealthyNode() {
     bootstrapAndAddNodes(List.of("n1", "n2"));
     String stagingPeers = "n1=" + address("staging n1") + ",n2=" + address("staging n2");

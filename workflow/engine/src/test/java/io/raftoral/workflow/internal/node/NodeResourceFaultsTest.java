@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.Objects;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -75,6 +76,7 @@ class NodeResourceFaultsTest {
   }
 
   @Test
+  @Tag("long")
   void deletingRunsEndsTheRefusalOfStarts() {
     storeOneRun();
     NodeEnvironment.DiskSpace disk =

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,6 +62,7 @@ class OldCodeRemovalTest {
   }
 
   @Test
+  @Tag("long")
   void oldCodeIsStillNeededWhileANodeHasNotBeenUpgraded() {
     try (TestCluster cluster = new TestCluster(directory, 3)) {
       cluster.others =

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +30,7 @@ class OldVolumeSnapshotTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("long")
   void nodeWithTheLostRunsStopsAndRejoinsOnlyWithoutItsData(boolean everyNode) throws IOException {
     try (TestCluster cluster = new TestCluster(directory, 3, ECHO)) {
       cluster.owners = everyNode ? Owners.EVERY_NODE : Owners.LEADER;

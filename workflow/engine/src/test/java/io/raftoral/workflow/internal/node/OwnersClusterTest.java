@@ -22,6 +22,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -74,6 +75,7 @@ class OwnersClusterTest {
   }
 
   @Test
+  @Tag("long")
   void eachNodeRunsItsShareAndADeadNodesShareFailsOver() {
     try (TestCluster cluster = new TestCluster(directory, 3, orders)) {
       cluster.owners = Owners.EVERY_NODE;
@@ -128,6 +130,7 @@ class OwnersClusterTest {
   }
 
   @Test
+  @Tag("long")
   void aNodeThatClosesLetsItsEffectsEndAndInterruptsNoOthers() {
     try (TestCluster cluster = new TestCluster(directory, 3, slow)) {
       cluster.owners = Owners.EVERY_NODE;
@@ -164,6 +167,7 @@ class OwnersClusterTest {
   }
 
   @Test
+  @Tag("long")
   void ownershipRevertsToTheLeaderWhenOneMemberOptsOut() {
     try (TestCluster cluster = new TestCluster(directory, 3, orders)) {
       cluster.owners = Owners.EVERY_NODE;
@@ -216,6 +220,7 @@ class OwnersClusterTest {
   }
 
   @Test
+  @Tag("long")
   void theRunsOfAStalledLeaderFailOver() {
     AtomicReference<String> stalledNode = new AtomicReference<>("");
     CompletableFuture<Boolean> repaired = new CompletableFuture<>();

@@ -34,6 +34,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -261,6 +262,7 @@ class PlaintextLeakTest {
   }
 
   @Test
+  @Tag("long")
   void aSecretIsInNoFileNorLogNorBackup() throws IOException {
     assertThat(findLeaks("open", null))
         .as("without encryption, the search finds the secret")
@@ -323,6 +325,7 @@ class PlaintextLeakTest {
   }
 
   @Test
+  @Tag("long")
   void aNodeWithoutTheKeyWaitsForItAndTheWorkflowContinues() {
     Map<String, EncryptionKeys> keys =
         new ConcurrentHashMap<>(Map.of("n1", OLD_KEYS, "n2", OLD_KEYS, "n3", OLD_KEYS));

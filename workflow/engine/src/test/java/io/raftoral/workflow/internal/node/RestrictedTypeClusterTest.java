@@ -16,6 +16,7 @@ import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -97,6 +98,7 @@ class RestrictedTypeClusterTest {
   }
 
   @Test
+  @Tag("long")
   void runsWaitAndReportWhyWhileTheOnlyEligibleNodeIsDown() {
     try (TestCluster cluster = cluster()) {
       RaftoralClient client = cluster.node("n1").client();
@@ -124,6 +126,7 @@ class RestrictedTypeClusterTest {
   }
 
   @Test
+  @Tag("long")
   void schedulesStartARestrictedTypeUnderAnyLeader() {
     try (TestCluster cluster = cluster()) {
       // The first start waits until all members have announced their workflow types.

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -92,6 +93,7 @@ class ScheduleInputChangeTest {
 
   @ParameterizedTest
   @ValueSource(classes = {Age.class, AgeInNewVersion.class})
+  @Tag("long")
   void aServicePutsItsScheduleAtStartupWithAnotherInputType(Class<?> changed) {
     try (RaftoralNode node = node().register(Days.class).start()) {
       put(node, "2", OverlapPolicy.ALLOW);

@@ -21,6 +21,7 @@ import io.raftoral.workflow.internal.metrics.MetricsSource;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +41,7 @@ class StandbyNodeTest {
   @TempDir private Path directory;
 
   @Test
+  @Tag("long")
   void aClusterIsRecoveredFromItsStandby() {
     Path file = directory.resolve("backup");
     String address = "127.0.0.1:" + FreePorts.next();

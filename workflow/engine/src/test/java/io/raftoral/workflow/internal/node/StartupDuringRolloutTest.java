@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,6 +57,7 @@ class StartupDuringRolloutTest {
   }
 
   @Test
+  @Tag("long")
   void aScheduleIsAcceptedOnTheFirstNodeAndAStartOnceTheLastHasTheType() {
     AtomicInteger reports = new AtomicInteger();
     WorkflowType<String, Integer> report =

@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -98,6 +99,7 @@ class StoredTypeUpgradeTest {
 
   @ParameterizedTest
   @MethodSource("oldRules")
+  @Tag("long")
   void aStepThatStatesNoRetryKeepsTheNodeFromStarting(OldRules rules) {
     editionOfNewRun("old", UNSTATED.withOldRules(rules));
 
@@ -117,6 +119,7 @@ class StoredTypeUpgradeTest {
 
   @ParameterizedTest(name = "{index}")
   @MethodSource("acknowledged")
+  @Tag("long")
   void oneAcknowledgedDeploymentEndsTheCheck(WorkflowType<?, ?> type) {
     assertThat(editionOfNewRun("old", STORED)).isEqualTo(2);
     assertThat(editionOfNewRun("upgraded", type)).isEqualTo(3);
@@ -130,6 +133,7 @@ class StoredTypeUpgradeTest {
   }
 
   @Test
+  @Tag("long")
   void aJobNeedsNoAcknowledgement() {
     WorkflowType<?, ?> job =
         TaskType.of("resize", String.class, String.class)
@@ -159,6 +163,7 @@ class StoredTypeUpgradeTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"leader", "every-node"})
+  @Tag("long")
   void aJoiningNodeStopsBeforeItBecomesAVoter(String owners) {
     String address = "127.0.0.1:" + FreePorts.next();
     CompletableFuture<Throwable> failure = new CompletableFuture<>();

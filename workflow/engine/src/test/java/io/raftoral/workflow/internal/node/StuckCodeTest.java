@@ -23,6 +23,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -173,6 +174,7 @@ class StuckCodeTest {
   }
 
   @Test
+  @Tag("long")
   void inputsThatNeverDeserializeCostOneRequestThreadEachAndStopNoOtherRequest()
       throws InterruptedException {
     WorkflowType<Input, String> type =

@@ -34,6 +34,7 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -111,6 +112,7 @@ class TlsSourcesTest {
   }
 
   @Test
+  @Tag("long")
   void aClientWithAnSslContextConnectsToANodeWithAKeyStore() throws Exception {
     Path store = file(store(CertificateIdentity.node("shop", "n1")));
     SSLContext client = context(store(CertificateIdentity.client("shop", "tester")));
@@ -124,6 +126,7 @@ class TlsSourcesTest {
   }
 
   @Test
+  @Tag("long")
   void aNodeWithAnSslContextIsIdentifiedByItsCertificate() throws Exception {
     SSLContext own = context(store(CertificateIdentity.node("shop", "n1")));
     Path client = file(store(CertificateIdentity.client("shop", "tester")));
@@ -150,6 +153,7 @@ class TlsSourcesTest {
   }
 
   @Test
+  @Tag("long")
   void everyKindOfSourceUsesAnIdentitiesFile() throws Exception {
     Path map =
         Files.writeString(

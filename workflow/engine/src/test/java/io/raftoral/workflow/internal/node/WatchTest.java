@@ -24,6 +24,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,6 +63,7 @@ class WatchTest {
   @TempDir private Path directory;
 
   @Test
+  @Tag("long")
   void manyWatchesSurviveAFailover() throws Exception {
     try (var threads = Executors.newVirtualThreadPerTaskExecutor();
         TestCluster cluster = new TestCluster(directory, 3, ECHO).startAll();
@@ -82,6 +84,7 @@ class WatchTest {
   }
 
   @Test
+  @Tag("long")
   void encryptedAndLargeValuesArriveWholeInBoundedPages() {
     AesGcm codec = AesGcm.of(EncryptionKeys.NONE.withEncrypting("k", new byte[32]));
     PayloadStore store = PayloadStore.of(ObjectStore.directory(directory));
@@ -110,6 +113,7 @@ class WatchTest {
   }
 
   @Test
+  @Tag("long")
   void everyNodeWaitsForAnEarlierSignalBeforeTheLastValueIsAccepted() {
     AesGcm codec = AesGcm.of(EncryptionKeys.NONE.withEncrypting("k", new byte[32]));
     try (TestCluster cluster = new TestCluster(directory, 3, ECHO)) {
@@ -153,6 +157,7 @@ class WatchTest {
   }
 
   @Test
+  @Tag("long")
   void aCursorIsRefusedAfterARestoreEvenOfTheSameBackup() {
     Path backup = directory.resolve("backup");
     List<String> cursors = new ArrayList<>();

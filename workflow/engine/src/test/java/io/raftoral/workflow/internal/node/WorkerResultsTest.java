@@ -16,6 +16,7 @@ import io.raftoral.workflow.internal.base.OldRules;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -81,6 +82,7 @@ class WorkerResultsTest {
   }
 
   @Test
+  @Tag("long")
   void anUnreadableResultBlocksUntilADeploymentReadsIt(@TempDir Path directory) {
     try (RaftoralNode node = node(directory, Receipt.class)) {
       assertBlocks(node.client(), "constant", "{'id':1,'status':'PENDING'}", "PENDING");

@@ -40,6 +40,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -183,6 +184,7 @@ class WorkersTest {
   }
 
   @Test
+  @Tag("long")
   void inputsThatExceedOneResponseTogetherAreAllDelivered() {
     String text = "x".repeat(900_000);
     List<WorkflowHandle<Integer>> runs = start(client, "large", 12, text);
@@ -290,6 +292,7 @@ class WorkersTest {
   }
 
   @Test
+  @Tag("long")
   void aNodeThatShutsDownWaitsForTheResultsOfItsTasks(@TempDir Path directory)
       throws InterruptedException {
     CountDownLatch proceed = new CountDownLatch(1);
@@ -346,6 +349,7 @@ class WorkersTest {
   }
 
   @Test
+  @Tag("long")
   void aBacklogWithoutWorkersStaysWithinTheMemoryBudget(@TempDir Path directory) {
     long budget = 4 << 20;
     int backlog = 300;

@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -68,6 +69,7 @@ class WrongClockTest {
   }
 
   @Test
+  @Tag("long")
   void aLeaderWithAWrongClockStepsDownWithoutShiftingGroupTime() {
     start(3);
     String skewedNode = leader().node();
@@ -88,6 +90,7 @@ class WrongClockTest {
   }
 
   @Test
+  @Tag("long")
   void aNodeStartedWithAWrongClockUsesItsPeersTime() {
     aheadMs.put("n1", 31 * DAY);
     aheadMs.put("n2", -MINUTE / 60);

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import javax.tools.Diagnostic;
 import javax.tools.JavaFileObject;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -105,6 +106,7 @@ class LossyValuesLintTest {
   }
 
   @Test
+  @Tag("long")
   void typesThatSurviveARoundTripAreNotReported() throws IOException {
     assertThat(
             compileAndLint(

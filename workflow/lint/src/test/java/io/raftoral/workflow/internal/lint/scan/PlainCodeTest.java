@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,6 +32,7 @@ class PlainCodeTest {
   }
 
   @Test
+  @Tag("long")
   void deterministicWorkflowsAreAccepted() throws IOException {
     List<Program> programs = Programs.read("plain-innocent.txt");
     Programs.assertCompiles(Programs.compile(directory, programs, List.of("-proc:none")));

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -51,6 +52,7 @@ class RealisticWorkflowsTest {
   }
 
   @Test
+  @Tag("long")
   void deterministicWorkflowsAreAccepted() throws IOException {
     assertThat(findFalsePositives("teams-innocent.txt")).isEmpty();
     assertThat(findFalsePositives("later-innocent.txt")).isEmpty();

@@ -38,6 +38,7 @@ import java.util.Random;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -168,6 +169,7 @@ class ManyKeysTest {
   @ParameterizedTest
   @ValueSource(
       ints = {3, LiveQueue.MAX_CACHED_POSITIONS + 20, ConcurrencyKeyTable.MAX_NUMBERED + 50})
+  @Tag("long")
   void keysAreServedRoundRobinAndLeaveNoData(int count) {
     put(QueueLimits.atMost(2).withRunningPerKey(1));
     for (int i = 0; i < 2 * count; i++) {

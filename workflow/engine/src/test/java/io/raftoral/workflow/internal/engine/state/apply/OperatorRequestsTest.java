@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An operator's request takes effect at most once, however late a copy of it arrives. */
@@ -145,6 +146,7 @@ class OperatorRequestsTest {
   }
 
   @Test
+  @Tag("long")
   void onlyTheLatestRequestsAreRemembered() {
     Replica replica = new Replica(Format.ELEVENTH);
     replica.apply(List.of(pauseType(false, "a"), pauseType(true, "b")));

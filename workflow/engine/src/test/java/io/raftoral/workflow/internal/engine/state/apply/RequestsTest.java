@@ -30,6 +30,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A retried request takes effect once, even if its run has since finished or continued as new. */
@@ -282,6 +283,7 @@ class RequestsTest {
   }
 
   @Test
+  @Tag("long")
   void aWorkflowRemembersALimitedNumberOfRequestIds() {
     startInNewestFormat();
     apply(repeatedStart("oldest"));

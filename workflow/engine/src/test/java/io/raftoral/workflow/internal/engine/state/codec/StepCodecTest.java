@@ -25,6 +25,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.assertj.core.api.recursive.comparison.RecursiveComparisonConfiguration;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares the hand-written codec with the generated protobuf classes. */
@@ -189,6 +190,7 @@ class StepCodecTest {
   }
 
   @Test
+  @Tag("long")
   void corruptBytesThatTheCodecAcceptsDecodeAsInGeneratedCode() {
     int decodedCommands = 0;
     for (int i = 0; i < 10 * TRIES; i++) {
