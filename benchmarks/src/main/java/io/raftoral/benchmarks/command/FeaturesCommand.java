@@ -27,14 +27,14 @@ final class FeaturesCommand extends MeasuringCommand {
   private static final int FACTOR = 10;
 
   /** Leaves a margin above {@link #FACTOR} for noise. */
-  private static final double MAX_GROWTH = 15;
+  private static final double MAX_GROWTH = 12;
 
   private static final int MAX_ROUNDS = 7;
 
   /** A row begins no further round after this time, unless it seems to grow too fast. */
   private static final Duration ROW_TIME = Duration.ofMillis(1_500);
 
-  private static final int ROUNDS_TO_CONFIRM = 3;
+  private static final int ROUNDS_TO_CONFIRM = 5;
 
   @Option(
       names = "--only",

@@ -4,16 +4,18 @@ import io.raftoral.benchmarks.cluster.EngineCluster;
 import io.raftoral.benchmarks.features.FeatureNode.Via;
 import io.raftoral.benchmarks.features.FeatureWorkflow.Input;
 import io.raftoral.benchmarks.features.FeatureWorkflow.Kind;
+import io.raftoral.benchmarks.features.FeatureWorkflow.Line;
 import io.raftoral.benchmarks.load.Await;
 import io.raftoral.benchmarks.load.ChildJvm;
 import io.raftoral.benchmarks.load.ChildProcess;
-import io.raftoral.workflow.FinishedRun;
 import io.raftoral.workflow.HistoryExporter;
 import io.raftoral.workflow.ObjectStore;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.TypeRef;
+import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.export.JsonLinesExporter;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,8 +25,9 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collection;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -123,6 +126,17 @@ final class FeatureTrial {
 
   void workflow(Kind kind) {
     time(() -> runToEnd(id, input(kind)));
+  }
+
+  /** Fills the replicated list or map, and checks the contents that a reader gets. */
+  void collection(Kind kind) {
+    workflow(kind);
+    WorkflowHandle<Long> run = embedded.handle(id, Long.class);
+    Collection<Line> stored =
+        kind == Kind.LIST
+            ? List.of(run.query("list", Line[].class))
+            : run.query("map", new TypeRef<Map<String, Line>>() {}, null).values();
+    expect(input(kind).values(), stored.stream().map(Line::cents).toList());
   }
 
   void runs() {
@@ -239,12 +253,13 @@ final class FeatureTrial {
     Path directory = Files.createTempDirectory(node.directory(), "export");
     HistoryExporter files = JsonLinesExporter.of(ObjectStore.directory(directory));
     CountDownLatch finished = new CountDownLatch(1);
-    Set<String> exported = ConcurrentHashMap.newKeySet();
+    Map<String, String> exported = new ConcurrentHashMap<>();
     HistoryExporter held =
         runs -> {
           finished.await();
           files.export(runs);
-          runs.stream().map(FinishedRun::workflowId).forEach(exported::add);
+          runs.forEach(run ->
+              exported.put(run.workflowId(), run.variables().getOrDefault("label", "")));
         };
     try (EngineCluster cluster =
         EngineCluster.start(
@@ -252,11 +267,12 @@ final class FeatureTrial {
             directory,
             _ -> List.of(),
             builder -> builder.register(FeatureWorkflow.class).exporter("files", held))) {
-      prepareRuns(cluster.client());
+      Input input = prepareRuns(cluster.client());
       startClock();
       finished.countDown();
       Await.until("the export", () -> exported.size() == size);
       stopClock();
+      each(i -> expect(Long.toString(input.value(i)), exported.getOrDefault(id(i), "missing")));
     }
   }
 
