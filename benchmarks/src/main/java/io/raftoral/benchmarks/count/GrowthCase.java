@@ -83,9 +83,9 @@ enum GrowthCase {
         try {
           context.saga(saga -> {
             items.forEach(_ -> saga.compensateWith(step::call));
-            throw new ArithmeticException();
+            throw new IllegalStateException();
           });
-        } catch (ArithmeticException _) {
+        } catch (IllegalStateException _) {
           // The saga is compensated.
         }
       }
