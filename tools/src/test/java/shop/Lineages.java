@@ -3,6 +3,7 @@ package shop;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
@@ -39,8 +40,15 @@ final class Lineages {
         Kinds.PART, prefix + "reused", 2, StartOptions.DEFAULT.withIdReuse(IdReuse.IF_ENDED));
 
     StartOptions once = StartOptions.DEFAULT.withRequestId("start-" + prefix + "dropped-signal");
-    for (String word : List.of("kept", "dropped")) {
-      client.start(Kinds.SIGNALS, prefix + "dropped-signal", "", once.withSignal("word", word));
+    client.start(Kinds.SIGNALS, prefix + "dropped-signal", "", once.withSignal("word", "kept"));
+    try {
+      client.start(
+          Kinds.SIGNALS, prefix + "dropped-signal", "", once.withSignal("word", "dropped"));
+    } catch (RefusedException refused) {
+      // Format 11 refuses the second value, which older formats drop with a warning.
+      if (refused.code() != RefusedException.Code.ID_IN_USE) {
+        throw refused;
+      }
     }
 
     client.start(MARKED, prefix + "marked", "");
