@@ -258,8 +258,8 @@ final class FeatureTrial {
         runs -> {
           finished.await();
           files.export(runs);
-          runs.forEach(run ->
-              exported.put(run.workflowId(), run.variables().getOrDefault("label", "")));
+          runs.forEach(
+              run -> exported.put(run.workflowId(), run.variables().getOrDefault("label", "")));
         };
     try (EngineCluster cluster =
         EngineCluster.start(
