@@ -110,8 +110,8 @@ public record ArgumentFingerprints(
   }
 
   /**
-   * Whether other code has made the recorded call with another value. The order of parameters and
-   * added fields do not count. The arguments must not have been mutated.
+   * Whether other code has made the recorded call with another value. The order of parameters, added
+   * fields and annotated renames do not count. The arguments must not have been mutated.
    */
   public boolean isChangedSince(byte[] recorded) {
     if (!differsFrom(recorded)
@@ -124,7 +124,7 @@ public record ArgumentFingerprints(
             Arrays.stream(before).sorted().toArray(), Arrays.stream(now).sorted().toArray())
         && IntStream.range(0, now.length)
             .filter(i -> before[i] != now[i] && before[i] != 0 && now[i] != 0)
-            .anyMatch(i -> !ValueFingerprint.matchesWithoutAddedFields(values.get(i), before[i]));
+            .anyMatch(i -> !ValueFingerprint.matchesBeforeEdits(values.get(i), before[i]));
   }
 
   private static int[] split(byte[] prints) {

@@ -22,7 +22,7 @@ record ValueFields(List<Field> all) {
         }
       };
 
-  record Field(java.lang.reflect.Field field, int nameHash) {
+  record Field(java.lang.reflect.Field field) {
     @Nullable Object of(Object value) {
       try {
         return field.get(value);
@@ -56,8 +56,7 @@ record ValueFields(List<Field> all) {
     } catch (InaccessibleObjectException closed) {
       return null;
     }
-    return new ValueFields(
-        fields.stream().map(field -> new Field(field, field.getName().hashCode())).toList());
+    return new ValueFields(fields.stream().map(Field::new).toList());
   }
 
   /** Whether the annotations may customize serialization. */

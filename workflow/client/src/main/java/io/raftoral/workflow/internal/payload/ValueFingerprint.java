@@ -1,6 +1,9 @@
 package io.raftoral.workflow.internal.payload;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.lang.reflect.Array;
+import java.lang.reflect.Field;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.net.URI;
@@ -14,10 +17,12 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.WeakHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +46,7 @@ final class ValueFingerprint {
   /** The maximum length of a string or array that is hashed completely. */
   static final int MAX_LENGTH = 16 << 10;
 
-  /** Each combination of omitted fields could match by chance, so only this many are tried. */
+  /** Each combination of edits could match by chance, so only this many are tried. */
   private static final int MAX_COMBINATIONS = 2_000;
 
   private static final int MAX_DEPTH = 30;
@@ -58,16 +63,23 @@ final class ValueFingerprint {
   /** The number of unordered collections that enclose the current value. */
   private int unorderedDepth;
 
-  /** The fields that are hashed as if they were absent. */
-  private final Set<ValueFields.Field> omitted;
+  /** The edits that are hashed as if they had not been made. */
+  private final List<Edit> undone;
 
-  /** Collects the fields that have a value, unless it is null. */
-  private final @Nullable Set<ValueFields.Field> present;
+  /** Collects the edits that may have changed the hash, unless it is null. */
+  private final @Nullable Set<Edit> possible;
 
-  private ValueFingerprint(
-      Set<ValueFields.Field> omitted, @Nullable Set<ValueFields.Field> present) {
-    this.omitted = omitted;
-    this.present = present;
+  /**
+   * A change of a class that leaves the meaning of its values unchanged.
+   *
+   * @param member a field or an enum constant
+   * @param oldName null if the member was added
+   */
+  private record Edit(Object member, @Nullable String oldName) {}
+
+  private ValueFingerprint(List<Edit> undone, @Nullable Set<Edit> possible) {
+    this.undone = undone;
+    this.possible = possible;
   }
 
   /** A value cannot be compared. */
@@ -81,31 +93,63 @@ final class ValueFingerprint {
 
   /** The hash of a value, of 24 bits and never 0; {@link #NONE} if it cannot be compared. */
   static int of(@Nullable Object value) {
-    return new ValueFingerprint(Set.of(), null).fingerprint(value);
+    return new ValueFingerprint(List.of(), null).fingerprint(value);
   }
 
   /**
-   * Whether a value would have this hash without some fields, which its classes may have gained.
+   * Whether a value would have had this hash before its classes gained fields, or had members
+   * renamed whose annotations keep the old names readable.
    */
-  static boolean matchesWithoutAddedFields(@Nullable Object value, int recorded) {
-    Set<ValueFields.Field> present = new LinkedHashSet<>();
-    var _ = new ValueFingerprint(Set.of(), present).fingerprint(value);
+  static boolean matchesBeforeEdits(@Nullable Object value, int recorded) {
+    Set<Edit> possible = new LinkedHashSet<>();
+    var _ = new ValueFingerprint(List.of(), possible).fingerprint(value);
     // New fields are usually the last ones, and few.
-    List<ValueFields.Field> fields = List.copyOf(present).reversed();
-    List<List<ValueFields.Field>> tried = new ArrayList<>(List.of(List.of()));
+    List<Edit> edits = List.copyOf(possible).reversed();
+    List<List<Edit>> tried = new ArrayList<>(List.of(List.of()));
     for (int i = 0; i < tried.size(); i++) {
-      List<ValueFields.Field> fewer = tried.get(i);
-      int from = fewer.isEmpty() ? 0 : fields.indexOf(fewer.getLast()) + 1;
-      for (int next = from; next < fields.size() && tried.size() < MAX_COMBINATIONS; next++) {
-        List<ValueFields.Field> more = new ArrayList<>(fewer);
-        more.add(fields.get(next));
-        if (new ValueFingerprint(Set.copyOf(more), null).fingerprint(value) == recorded) {
+      List<Edit> fewer = tried.get(i);
+      int from = fewer.isEmpty() ? 0 : edits.indexOf(fewer.getLast()) + 1;
+      for (int next = from; next < edits.size() && tried.size() < MAX_COMBINATIONS; next++) {
+        List<Edit> more = new ArrayList<>(fewer);
+        more.add(edits.get(next));
+        if (new ValueFingerprint(more, null).fingerprint(value) == recorded) {
           return true;
         }
         tried.add(more);
       }
     }
     return false;
+  }
+
+  /** Returns a member's name without the undone edits, or null if one of them added it. */
+  private @Nullable String nameOf(Object member, String name) {
+    for (int i = 0; i < undone.size(); i++) {
+      if (undone.get(i).member().equals(member)) {
+        return undone.get(i).oldName();
+      }
+    }
+    return name;
+  }
+
+  private static void addRenames(Set<Edit> edits, Object member, Field field) {
+    JsonProperty property = field.getAnnotation(JsonProperty.class);
+    JsonAlias alias = field.getAnnotation(JsonAlias.class);
+    Stream.concat(
+            Stream.ofNullable(property).map(JsonProperty::value),
+            Stream.ofNullable(alias).map(JsonAlias::value).flatMap(Arrays::stream))
+        .filter(name -> !name.isEmpty() && !name.equals(field.getName()))
+        .forEach(name -> edits.add(new Edit(member, name)));
+  }
+
+  private long constant(Enum<?> constant) {
+    if (possible != null) {
+      for (Field field : constant.getDeclaringClass().getFields()) {
+        if (field.getName().equals(constant.name())) {
+          addRenames(possible, constant, field);
+        }
+      }
+    }
+    return text(Objects.requireNonNull(nameOf(constant, constant.name())));
   }
 
   private int fingerprint(@Nullable Object value) {
@@ -135,7 +179,7 @@ final class ValueFingerprint {
       case Byte ignored -> ((Number) value).longValue();
       case Record record -> object(record);
       case Boolean flag -> flag ? 1 : ABSENT;
-      case Enum<?> constant -> text(constant.name());
+      case Enum<?> constant -> constant(constant);
       case Double number -> number == 0 ? ABSENT : Double.doubleToLongBits(number);
       case Float number -> number == 0 ? ABSENT : Double.doubleToLongBits(number);
       case BigDecimal number -> decimal(number.stripTrailingZeros());
@@ -253,13 +297,17 @@ final class ValueFingerprint {
     enter();
     long hash = ABSENT;
     for (ValueFields.Field field : fields.all()) {
-      long fieldHash =
-          !omitted.isEmpty() && omitted.contains(field) ? ABSENT : hash(field.of(value));
+      String name = nameOf(field, field.field().getName());
+      if (name == null) {
+        continue;
+      }
+      long fieldHash = hash(field.of(value));
       if (fieldHash != ABSENT) {
-        if (present != null) {
-          present.add(field);
+        if (possible != null) {
+          possible.add(new Edit(field, null));
+          addRenames(possible, field, field.field());
         }
-        hash += mixed(fieldHash + field.nameHash());
+        hash += mixed(fieldHash + name.hashCode());
       }
     }
     depth--;

@@ -2,7 +2,9 @@ package io.raftoral.workflow.internal.payload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -173,5 +175,32 @@ class ValueFingerprintTest {
     assertThat(ValueFingerprint.of(null))
         .isNotEqualTo(ValueFingerprint.NONE)
         .isNotEqualTo(ValueFingerprint.of("a"));
+  }
+
+  enum OldSpeed {
+    FAST,
+    SLOW
+  }
+
+  enum NewSpeed {
+    @JsonAlias({"EXPRESS", "FAST"})
+    QUICK,
+    @JsonProperty("SLOW")
+    STANDARD
+  }
+
+  record OldParcel(String text, List<OldSpeed> legs) {}
+
+  record NewParcel(@JsonProperty("text") String label, List<NewSpeed> legs, int added) {}
+
+  @Test
+  void annotatedRenamesAreNoChangeButOtherValuesAre() {
+    int recorded = ValueFingerprint.of(new OldParcel("a", List.of(OldSpeed.FAST, OldSpeed.SLOW)));
+    List<NewSpeed> legs = List.of(NewSpeed.QUICK, NewSpeed.STANDARD);
+
+    assertThat(List.of(new NewParcel("a", legs, 0), new NewParcel("a", legs, 7)))
+        .allMatch(parcel -> ValueFingerprint.matchesBeforeEdits(parcel, recorded));
+    assertThat(List.of(new NewParcel("b", legs, 0), new NewParcel("a", legs.reversed(), 0)))
+        .noneMatch(parcel -> ValueFingerprint.matchesBeforeEdits(parcel, recorded));
   }
 }

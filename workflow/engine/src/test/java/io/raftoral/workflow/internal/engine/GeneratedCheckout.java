@@ -79,7 +79,7 @@ record GeneratedCheckout(String source) {
         void check(int tip) { if (tip > 50) throw new IllegalArgumentException(); }
         @Query public String progress() { return stage + " " + (kept == null ? "" : kept.cents()); }
 
-        @SideEffect Quote quote() { call("quote"); return new Quote(70L, 1.5); }
+        @SideEffect Quote quote(Order order) { call("quote"); return new Quote(70L, 1.5); }
         @SideEffect void pay(String whom) { call("pay " + whom); }
         @SideEffect void book(String what) { call("book " + what); }
         @SideEffect void mail(String subject) { call("mail"); }
@@ -96,7 +96,7 @@ record GeneratedCheckout(String source) {
     List<String> steps =
         new ArrayList<>(
             List.of(
-                "quote = quote();",
+                "quote = quote(order);",
                 "kept = order;",
                 "book(\"hotel\"); book(\"car\");",
                 "for (int i = 0; i < vendor.rules.Rules.reminders(); i++) mail(\"Hello\");",

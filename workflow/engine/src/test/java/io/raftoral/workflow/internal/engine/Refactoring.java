@@ -11,6 +11,8 @@ enum Refactoring {
       Harm.NONE, "", "Long cents", "@JsonAlias(\"cents\") Long total", ".cents()", ".total()"),
   PIN_PROPERTY_NAME(
       Harm.NONE, "", "String text", "@JsonProperty(\"text\") String body", ".text()", ".body()"),
+  PIN_ARGUMENT_PROPERTY_NAME(
+      Harm.NONE, "", "String name", "@JsonProperty(\"name\") String title", ".name()", ".title()"),
   ALIAS_ENUM_CONSTANT(Harm.NONE, "", "FAST", "@JsonAlias(\"FAST\") QUICK"),
   PIN_SIGNAL_NAME(
       Harm.NONE,
@@ -27,7 +29,6 @@ enum Refactoring {
       "keep(() -> kept = order);",
       "/*members*/",
       "void keep(Runnable it) { it.run(); } /*members*/"),
-  CHANGE_ARGUMENT(Harm.NONE, "", "Hello", "Hi"),
   CHANGE_DURATION(Harm.NONE, "", "ofMillis(10)", "ofMillis(20)"),
   TIGHTEN_VALIDATOR(Harm.NONE, "", "tip > 50", "tip > 1"),
   LOOSEN_VALIDATOR(Harm.NONE, "", "tip > 50", "tip > 500"),
@@ -57,6 +58,7 @@ enum Refactoring {
       "another call",
       "book(\"hotel\"); book(\"car\");",
       "book(\"car\"); book(\"hotel\");"),
+  CHANGE_ARGUMENT(Harm.FLOW, "changed an argument of step mail", "Hello", "Hi"),
   CHANGE_LIBRARY(Harm.FLOW, "diverged", "return 2;", "return 1;"),
   SWAP_PARAMETERS(
       Harm.VALUE, "restore the order", "String payer, String payee", "String payee, String payer"),

@@ -70,7 +70,11 @@ class RefactoringTest {
     if (refactoring.harm == Harm.NONE) {
       assertThat(problem).isNull();
     } else if (original.stored().equals(ALL)) {
-      assertThat(problem).contains(refactoring.message);
+      // If a class also loses a property, either old name can belong to the renamed one.
+      boolean isAmbiguous =
+          refactoring == Refactoring.RENAME_INPUT_PROPERTY && !code.source().contains("unused");
+      assertThat(problem)
+          .contains(isAmbiguous ? "Order has [amount] instead" : refactoring.message);
     }
     scenario.assertFinishes(original.calls());
     if (refactoring.harm == Harm.VALUE) {
