@@ -104,7 +104,14 @@ final class Editions {
     return switch (stop) {
       case BACKOFF -> call(context, "ship", 1, pause);
       case LAST_BACKOFF -> call(context, "ship", 2, pause);
-      case LONG_BACKOFF -> call(context, "ship", 1, YEARS);
+      // A cancelled saga would wait for a step in doubt, unless it started before format 11.
+      case LONG_BACKOFF ->
+          context
+              .sideEffect("ship", String.class, effect -> attempt(effect, 1))
+              .withRetry(RetryPolicy.exponential(2, YEARS))
+              .notExecutedOn(List.of(IllegalStateException.class))
+              .withTimeout(Kinds.LIMIT)
+              .call();
       case EFFECT ->
           context.sideEffect("ship", String.class, Kinds::block).withTimeout(Kinds.LIMIT).call();
       case WAIT, CLEANUP -> context.receive("finish", String.class);
