@@ -598,6 +598,7 @@
             </includes>
             <!-- Tests that are slow or need other programs. ./mvnw verify -Dall includes them. -->
             <excludes>
+              <exclude>**/compatibility/IncidentUpgradeTest.java</exclude>
               <exclude>**/compatibility/MixedClusterTest.java</exclude>
               <exclude>**/compatibility/ReleaseFixturesTest.java</exclude>
               <exclude>**/process/KillTest.java</exclude>

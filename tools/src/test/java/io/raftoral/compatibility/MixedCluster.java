@@ -27,8 +27,8 @@ import org.awaitility.Awaitility;
 import shop.Shop;
 
 /**
- * Three processes that each run either the previous release with its program, or the current code
- * with {@link Shop}.
+ * Three processes that each run either the previous release or the current code. The application is
+ * {@link Shop}, unless the test names another.
  */
 final class MixedCluster extends ClusterProcesses {
 
@@ -41,14 +41,33 @@ final class MixedCluster extends ClusterProcesses {
 
   private final String oldClassPath = Jvm.classPath(Release.previous());
   private final Path oldProgram;
+  private final Class<?> main;
+  private final List<String> extraArguments;
   private final Owners owners;
   private final RaftoralClient client;
 
   /** Starts all nodes on the previous release, whose compiled program is {@code oldProgram}. */
   MixedCluster(Path oldProgram, Path directory, Owners owners)
       throws IOException, InterruptedException {
+    this(oldProgram, Shop.class, List.of(), directory, owners);
+  }
+
+  /**
+   * Starts all nodes on the previous release, with a test class that runs on both releases. It gets
+   * the arguments of {@link Shop#main}, and then {@code extraArguments}.
+   */
+  MixedCluster(Class<?> main, List<String> extraArguments, Path directory, Owners owners)
+      throws IOException, InterruptedException {
+    this(Jvm.testClasses(), main, extraArguments, directory, owners);
+  }
+
+  private MixedCluster(
+      Path oldProgram, Class<?> main, List<String> extraArguments, Path directory, Owners owners)
+      throws IOException, InterruptedException {
     super(directory);
     this.oldProgram = oldProgram;
+    this.main = main;
+    this.extraArguments = extraArguments;
     this.owners = owners;
     client = RaftoralClient.connect(addresses(), TIMEOUT);
     for (String name : NAMES) {
@@ -162,8 +181,12 @@ final class MixedCluster extends ClusterProcesses {
 
   private ChildProcess start(String name, String classPath, Path program, Owners policy)
       throws IOException {
-    String[] arguments = {name, address(name), peers(), data(name).toString(), policy.toString()};
-    return launch(name, Jvm.command(classPath, program, Shop.class.getName(), arguments));
+    String[] arguments =
+        Stream.concat(
+                Stream.of(name, address(name), peers(), data(name).toString(), policy.toString()),
+                extraArguments.stream())
+            .toArray(String[]::new);
+    return launch(name, Jvm.command(classPath, program, main.getName(), arguments));
   }
 
   @Override
