@@ -116,7 +116,18 @@ public enum Cause {
     return compareTo(CHILD_IN_DOUBT) <= 0;
   }
 
+  /** Whether two warnings report one doubt. Each release may suggest another remedy. */
+  static boolean isSameDoubt(String warning, String other) {
+    int check = warning.lastIndexOf(Text.CHECK);
+    return check < 0
+        ? other.equals(warning)
+        : other.startsWith(warning.substring(0, check + Text.CHECK.length()));
+  }
+
   private static final class Text {
+    /** Ends the part of a doubt's warning that identifies it in stored runs. */
+    static final String CHECK = " check the outcome with its service. ";
+
     static final String COMPENSATE =
         "To have a saga wait for the answer, call it with saga.step, and pass its compensation";
 
@@ -132,7 +143,7 @@ public enum Cause {
     static String doubt(String problem, String remedy) {
       return problem
           + ", so it may have taken effect or still do so, even after a compensation;"
-          + " check the outcome with its service. "
+          + CHECK
           + orReadOnly(remedy);
     }
 

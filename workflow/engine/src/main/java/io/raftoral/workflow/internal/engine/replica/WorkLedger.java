@@ -196,7 +196,8 @@ public final class WorkLedger {
     String warning = work.warning("");
     boolean hasWarned =
         doubt == Cause.UNVERIFIED
-            || notes.getWarningsList().stream().anyMatch(each -> each.getMessage().equals(warning));
+            || notes.getWarningsList().stream()
+                .anyMatch(each -> Cause.isSameDoubt(warning, each.getMessage()));
     if (!hasWarned || verdict(scope, work, Moment.NOTICED) != Verdict.REPORT) {
       add(scope, work);
     }
@@ -564,7 +565,8 @@ public final class WorkLedger {
     replayedWarnings.forEach((warning, wasDiscarded) -> {
       if (wasDiscarded.getAsBoolean()
           && replayedWarnings.remove(warning) != null
-          && reader.warnings(info).stream().noneMatch(each -> each.message().equals(warning))) {
+          && reader.warnings(info).stream()
+              .noneMatch(each -> Cause.isSameDoubt(warning, each.message()))) {
         journal.warn(warning);
       }
     });
