@@ -110,8 +110,8 @@ public record ArgumentFingerprints(
   }
 
   /**
-   * Whether other code has made the recorded call with another value. The order of parameters, added
-   * fields and annotated renames do not count. The arguments must not have been mutated.
+   * Whether other code has made the recorded call with another value. The order of parameters,
+   * added fields and annotated renames do not count. The arguments must not have been mutated.
    */
   public boolean isChangedSince(byte[] recorded) {
     if (!differsFrom(recorded)
