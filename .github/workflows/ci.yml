@@ -18,7 +18,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # The upgrade tests build earlier releases, and the formatter compares with an earlier commit.
+          # The formatter compares with an earlier commit.
           fetch-depth: 0
       - uses: actions/setup-java@v4
         with:

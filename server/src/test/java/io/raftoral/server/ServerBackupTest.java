@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,6 +25,7 @@ class ServerBackupTest {
   @TempDir Path root;
 
   @Test
+  @Tag("long")
   void restartedSurvivorIsBackedUpWithoutAQuorumAndRestoredAsANewCluster() {
     Path file = root.resolve("backup");
     RaftServerStatus before;
@@ -67,6 +69,7 @@ class ServerBackupTest {
   }
 
   @Test
+  @Tag("long")
   void serverOfAnEarlierRestoreDoesNotBringItsCommandsBack() {
     Path file = root.resolve("backup");
     try (TestServers old = new TestServers(root.resolve("old"), 1)) {

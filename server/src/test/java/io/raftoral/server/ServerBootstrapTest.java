@@ -112,6 +112,7 @@ class ServerBootstrapTest {
   }
 
   @Test
+  @Tag("long")
   void mistakenBootstrapStopsForGoodWhenTheOriginalClusterReturns() {
     try (TestServers servers = new TestServers(root, 1)) {
       grow(servers, "n2", "n3");

@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -72,6 +73,7 @@ class ServerClusterTest {
   }
 
   @Test
+  @Tag("long")
   void commandThatTimesOutHasUnknownOutcomeAndItsRequestIdMakesTheRetrySafe() {
     try (TestServers servers = new TestServers(root, 2)) {
       RaftServer other = servers.start("n1");
@@ -123,6 +125,7 @@ class ServerClusterTest {
   }
 
   @Test
+  @Tag("long")
   void onlyMemberIsReplacedAndItsSuccessorRestartsAlone() {
     try (TestServers servers = new TestServers(root, 1)) {
       RaftServer first = servers.start("n1");

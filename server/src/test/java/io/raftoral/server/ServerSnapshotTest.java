@@ -63,6 +63,7 @@ class ServerSnapshotTest {
   }
 
   @Test
+  @Tag("long")
   void snapshotsOnRequestAndOnCloseKeepNewCodeFromReplayingOldCommands() {
     try (TestServers servers = new TestServers(root, 1)) {
       RaftServer first = servers.start("n1");

@@ -47,10 +47,10 @@ class DataCompatibilityTest {
     return Release.all().stream().filter(each -> !each.isAtLeast("0.4.0")).toList();
   }
 
-  /** Returns one directory of each older release, and all of the previous release. */
+  /** Returns one directory of the first release, and all of the previous release. */
   static Stream<Arguments> directories() {
     return Stream.concat(
-        olderReleases().stream().map(release -> Arguments.of(release, "data.zip")),
+        Stream.of(Arguments.of(Release.all().getFirst(), "data.zip")),
         Release.previous().directories().stream()
             .map(data -> Arguments.of(Release.previous(), data)));
   }
@@ -71,6 +71,13 @@ class DataCompatibilityTest {
           .containsAll(Files.readAllLines(release.fixture("picture.txt")));
       assertThat(ends(release, node)).isEqualTo(RunOutcomes.fixture(release));
     }
+  }
+
+  @ParameterizedTest
+  @MethodSource("olderReleases")
+  @Tag("long")
+  void theDirectoryOfEveryOlderReleaseOpens(Release release) throws IOException {
+    anOldDataDirectoryOpensAndItsRunsFinishWithTheSameResults(release, "data.zip");
   }
 
   @ParameterizedTest

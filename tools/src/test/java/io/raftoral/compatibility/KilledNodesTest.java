@@ -53,8 +53,14 @@ class KilledNodesTest {
     nodes.forEach(RaftoralNode::kill);
   }
 
+  @Test
+  void killedNodesOfThePreviousReleaseAgreeAndKeepAcknowledgedResults() throws IOException {
+    theNodesAgreeAndKeepAcknowledgedResultsIfTheSuffixIsCommitted(Release.previous());
+  }
+
   @ParameterizedTest
   @MethodSource("releases")
+  @Tag("long")
   void theNodesAgreeAndKeepAcknowledgedResultsIfTheSuffixIsCommitted(Release release)
       throws IOException {
     List<Stored> stored = extract(release);

@@ -99,6 +99,7 @@ class MixedServerClusterTest {
   }
 
   @Test
+  @Tag("long")
   void aClientSessionSurvivesARollingUpgradeFromThePreviousRelease() throws IOException {
     ChildProcess old = startOld("n1", "n1");
     RaftServer n2 = start(builder("n2", "n2").acceptClients());

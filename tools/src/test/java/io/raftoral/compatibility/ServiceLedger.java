@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -27,7 +28,8 @@ final class ServiceLedger implements AutoCloseable {
   /** A received request. {@code isOld} says whether the previous release sent it. */
   record Request(String entry, String key, boolean isOld) {}
 
-  private final Path oldJars = Release.previous().jars().getFirst().getParent();
+  private final Path oldJars =
+      Objects.requireNonNull(Release.previous().jars().getFirst().getParent());
   private final HttpServer server =
       HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
   private final List<Request> requests = new CopyOnWriteArrayList<>();

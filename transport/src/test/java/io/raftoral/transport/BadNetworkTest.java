@@ -14,6 +14,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -141,6 +142,7 @@ class BadNetworkTest {
   }
 
   @Test
+  @Tag("long")
   void aHalfOpenConnectionIsFoundAndReplaced() {
     restart(TestNode.limits(1_500, 2_000));
     proxy.both(Faults.SWALLOW);
@@ -152,6 +154,7 @@ class BadNetworkTest {
   }
 
   @Test
+  @Tag("long")
   void detectsAOneWayPartition() {
     restart(TestNode.limits(1_500, 2_000));
     proxy.backward(Faults.SWALLOW);

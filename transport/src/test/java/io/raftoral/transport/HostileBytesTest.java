@@ -148,6 +148,7 @@ class HostileBytesTest {
   }
 
   @Test
+  @Tag("long")
   void aFrameThatNeverEndsClosesTheConnectionAndGivesItsMemoryBack() throws IOException {
     try (TestNode shortTimeoutNode =
             TestNode.start(

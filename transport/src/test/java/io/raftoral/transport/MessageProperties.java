@@ -26,6 +26,7 @@ import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.lifecycle.AfterContainer;
 
@@ -65,6 +66,7 @@ class MessageProperties {
   }
 
   @Property(tries = 300, edgeCases = EdgeCasesMode.NONE)
+  @Tag("long")
   void messagesRoundTripInLaneOrder(
       @ForAll("letters") List<TestMessage> testMessages,
       @ForAll @IntRange(min = MIN_FRAME_BYTES, max = 4_000) int maxFrameBytes,

@@ -31,6 +31,7 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -178,6 +179,7 @@ class TlsTest {
   }
 
   @Test
+  @Tag("long")
   void rejectsAnExpiredCertificateOnHandshakeAndOnLoad() throws Exception {
     Instant now = Instant.now();
     TlsFiles files =
@@ -336,6 +338,7 @@ class TlsTest {
   }
 
   @Test
+  @Tag("long")
   void rejectsAMalformedTlsHandshake() throws Exception {
     // Only the handshake timeout ends the first record, which is incomplete.
     Security security = nodeCertificate("n1");

@@ -19,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -295,6 +296,7 @@ class BlockedRunCommandsTest {
         "*"
       })
   @DisabledOnOs(OS.WINDOWS)
+  @Tag("long")
   void printedCommandsAddressTheSameWorkflowInAShell(String id) throws IOException {
     node.client().start("order", "order-7", "\"\"");
     node.client().start("order", id, "\"\"");

@@ -254,6 +254,7 @@ class RecoveryCommandsTest {
   }
 
   @Test
+  @Tag("long")
   void heldWorkflowsAreResumedInSteps() throws IOException {
     try (RaftoralNode node = start("old")) {
       node.client().start(ECHO, "before", "").result();
@@ -295,6 +296,7 @@ class RecoveryCommandsTest {
   }
 
   @Test
+  @Tag("long")
   void aFileResolvesOnlyTheWorkflowsThatItNamesUnambiguously() throws IOException {
     try (RaftoralNode node = startHeld()) {
       List<String> all = List.of("o-1", "o-2", "o-3", "o-4", "o-5", "o-6", "o-2 #2", "'o-4'");
@@ -318,6 +320,7 @@ class RecoveryCommandsTest {
   }
 
   @Test
+  @Tag("long")
   void aStoredThreadsRunWithOpenBranchesIsResolvedWithoutRepeatingItsKeptSteps() {
     List<String> ids = List.of("all", "limited", "race", "nested");
     try (RaftoralNode node = start("old")) {
@@ -358,6 +361,7 @@ class RecoveryCommandsTest {
   }
 
   @Test
+  @Tag("long")
   void resolvingARunKeepsItsCancellation() {
     List<String> ids = List.of("control", "observed", "redo", "skip", "twice", "rewound");
     Duration maxWait = Duration.ofMinutes(1);
@@ -452,6 +456,7 @@ class RecoveryCommandsTest {
   }
 
   @Test
+  @Tag("long")
   void anUnknownOutcomeNamesTheRequestIdThatMakesARetrySafe() {
     try (RaftoralNode node = startHeld()) {
       List<String> start =

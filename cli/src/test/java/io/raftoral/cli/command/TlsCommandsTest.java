@@ -56,6 +56,7 @@ class TlsCommandsTest {
   }
 
   @Test
+  @Tag("long")
   void generatedCertificatesSufficeForNodeAndClient() {
     assertThat(certs)
         .isDirectoryContaining("glob:**/ca.{pem,key}")

@@ -23,6 +23,7 @@ import java.util.Map;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -113,6 +114,7 @@ class FulfilmentTest {
   }
 
   @Test
+  @org.junit.jupiter.api.Tag("long")
   void chargesAndShipsOnceDespiteAPowerFailureAtEveryStep() {
     cluster
         .everyStepOf(Fulfilment::run, "order-42", order)
@@ -152,6 +154,7 @@ class FulfilmentTest {
   }
 
   @Property(tries = 25, seed = "1", shrinking = ShrinkingMode.FULL)
+  @Tag("long")
   void anOrderIsPaidAndShippedOnceOrNotAtAll(
       @ForAll FaultPlan faults,
       @ForAll boolean changesOrder,

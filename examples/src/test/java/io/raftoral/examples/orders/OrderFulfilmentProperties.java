@@ -19,6 +19,7 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 
 class OrderFulfilmentProperties {
@@ -41,6 +42,7 @@ class OrderFulfilmentProperties {
   }
 
   @Example
+  @Tag("long")
   void theThirdDeclineReleasesTheStock() {
     RemoteService remote = RemoteService.lenient();
     cluster(remote)
@@ -52,6 +54,7 @@ class OrderFulfilmentProperties {
   }
 
   @Property(tries = 15, seed = "1", shrinking = ShrinkingMode.FULL)
+  @Tag("long")
   void anOrderIsFulfilledOnceOrLeavesNothingBehind(
       @ForAll FaultPlan faults,
       @ForAll @IntRange(max = 18) int cancelAfter,

@@ -14,6 +14,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.PropertyDefaults;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 
 /**
  * Calls the payment server under fault plans. The plan also chooses when a run is cancelled, which
@@ -24,6 +25,7 @@ class CheckoutProperties {
   private static final Order ORDER = new Order("42", 1999, "card");
 
   @Property(seed = "1")
+  @Tag("long")
   void anOrderIsChargedOnceOrNotAtAll(@ForAll FaultPlan faults) {
     try (PaymentServer server = new PaymentServer()) {
       VirtualCluster.of(3)
@@ -40,6 +42,7 @@ class CheckoutProperties {
   }
 
   @Property(seed = "1")
+  @Tag("long")
   void anOrderOfThePlainApiIsChargedOnceOrNotAtAll(@ForAll FaultPlan faults) {
     try (PaymentServer server = new PaymentServer()) {
       var type = PlainCheckout.type(new SimulatedPayments(server));

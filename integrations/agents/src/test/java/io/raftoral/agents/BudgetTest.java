@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -155,6 +156,7 @@ class BudgetTest {
   }
 
   @Test
+  @Tag("long")
   void theBudgetIsEnforcedAcrossContinueAsNew() {
     budget = new Budget(3, 0, null);
     assertThat(cluster.start(talk, "t", 1).result()).isEqualTo("stopped before question 4");

@@ -110,6 +110,7 @@ class MissingUsageTest {
   }
 
   @Test
+  @Tag("long")
   void aFreeModelNeedsNoUsage() {
     ask("free", Tokens.NONE);
     assertThat(ask("free", Tokens.NONE)).isEqualTo("free");

@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -29,6 +30,7 @@ class ModelInputTest {
   }
 
   @Test
+  @Tag("long")
   void theRecordedInputAlwaysFitsTheLimit() {
     Random random = new Random(7);
     for (int i = 0; i < 300; i++) {

@@ -26,6 +26,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -190,6 +191,7 @@ class AgenticTest {
   }
 
   @Test
+  @Tag("long")
   void agentsSurviveAFullClusterCrashAtEachStep() {
     cluster
         .everyStepOf(Newsroom::run, "n", "tea")
@@ -255,6 +257,7 @@ class AgenticTest {
     "CARELESS, tool search would run on every node",
     "ELSEWHERE, which is not a workflow thread"
   })
+  @Tag("long")
   void callsThatWouldRunOnEveryNodeAreRejected(Order order, String expectedMessage) {
     try (var rejectingCluster =
         SimulatedCluster.of(3)

@@ -53,6 +53,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -188,6 +189,7 @@ class AiServiceTest {
   }
 
   @Test
+  @Tag("long")
   void onlyTheInFlightModelCallIsRepeatedAfterACrash() {
     cluster
         .everyStepOf(SupportAgent::run, "s", "my money, please")

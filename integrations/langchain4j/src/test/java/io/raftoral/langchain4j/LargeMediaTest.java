@@ -42,6 +42,7 @@ import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -241,12 +242,14 @@ class LargeMediaTest {
   }
 
   @Test
+  @Tag("long")
   void aSmallImageNeedsNoStore() {
     talk(DurableServices.DEFAULT, claude, "small");
     assertThat(wasSent(SMALL)).isTrue();
   }
 
   @Test
+  @Tag("long")
   void photosThatTogetherAreTooLargeForAnInputStayInTheConversation() {
     List<Image> photos = List.of(image(3, 500_000), image(4, 500_000));
     talk(
@@ -284,6 +287,7 @@ class LargeMediaTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"echo", "note", "ownNote", "complaint", "ownComplaint"})
+  @Tag("long")
   void modelAndToolOutputIsNeverResolvedAsAReference(String question) {
     camera.note = withStore().models().media().put("a secret").reference();
     for (DurableServices each : List.of(withStore(), DurableServices.DEFAULT)) {

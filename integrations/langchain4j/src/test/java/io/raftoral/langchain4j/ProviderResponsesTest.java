@@ -43,6 +43,7 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -379,6 +380,7 @@ class ProviderResponsesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"OpenAI", "OpenAI stream", "Gemini", "Anthropic", "Ollama", "Bedrock"})
+  @Tag("long")
   void theAttemptTimeoutReplacesAShorterClientTimeout(String kind) {
     clientTimeout = Duration.ofMillis(200);
     provider.latency = clientTimeout.multipliedBy(3);

@@ -16,6 +16,7 @@ import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +30,7 @@ class EncryptedRowsTest {
   @TempDir private Path directory;
 
   @Test
+  @Tag("long")
   void outcomesInputsAndSignalsAreEncryptedUntilTheClusterHasThem() {
     Database database = new Database(H2OnceTest.database("encrypted-" + directory.getFileName()));
     Transactions transactions = Transactions.of(database.source()).withValueCodec(CODEC);

@@ -15,6 +15,7 @@ import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -28,6 +29,7 @@ class FailedStepSecretsTest {
         "jdbc:absent://shop:hunter2@127.0.0.1/shop",
         "jdbc:absent://127.0.0.1;PWD=hunter2"
       })
+  @Tag("long")
   void aFailedStepIsRecordedWithoutThePassword(String url) {
     DataSource database =
         (DataSource)

@@ -73,6 +73,7 @@ class RenamedStepResultTest {
   }
 
   @Test
+  @Tag("long")
   void theRunIsBlockedUntilABuildCanReadTheResult() {
     transactions.createTables();
     try (RaftoralNode node =

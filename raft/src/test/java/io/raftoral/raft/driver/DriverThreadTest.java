@@ -73,6 +73,7 @@ class DriverThreadTest {
   }
 
   @Test
+  @Tag("long")
   void handsLeadershipOverWhenItIsClosed() throws Exception {
     startAll();
     ThreadedNode leader = awaitLeader();
@@ -171,6 +172,7 @@ class DriverThreadTest {
   }
 
   @Test
+  @Tag("long")
   void lentThreadsShareTheLoopWithTheDedicatedThread() throws Exception {
     startAll();
     ThreadedNode leader = awaitLeader();

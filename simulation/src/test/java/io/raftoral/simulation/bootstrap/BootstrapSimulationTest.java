@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.simulation.trace.Trace;
 import io.raftoral.simulation.world.World;
 import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class BootstrapSimulationTest {
   @Test
+  @Tag("long")
   void noScenarioCreatesASecondClusterOrLosesAWrite() {
     SoftAssertions.assertSoftly(softly -> {
       for (long seed = 1; seed <= 20; seed++) {

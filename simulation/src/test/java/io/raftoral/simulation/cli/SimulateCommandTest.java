@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -111,6 +112,7 @@ class SimulateCommandTest {
 
   /** By default, every node owns workflows with seed 4, and only the leader does with seed 1. */
   @Test
+  @Tag("long")
   void ownersOptionOverridesTheSeed() {
     assertThat(logOfWorkflows("--seeds", "4")).contains("owners change");
     assertThat(logOfWorkflows("--seeds", "4", "--owners", "leader"))

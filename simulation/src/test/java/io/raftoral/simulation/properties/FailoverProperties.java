@@ -13,12 +13,14 @@ import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 
 /** Crashes under load: no acknowledged write is lost, and the cluster keeps making progress. */
 @AddLifecycleHook(Tries.class)
 class FailoverProperties {
   @Property(edgeCases = EdgeCasesMode.NONE)
+  @Tag("long")
   void failoverKeepsCommittedEntriesAndResumesProgress(@ForAll("crashes") SimPlan plan) {
     ClusterObserver run = ClusterObserver.of(plan);
     Assume.that(run.leadersLost() > 0);

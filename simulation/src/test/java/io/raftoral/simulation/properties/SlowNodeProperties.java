@@ -21,6 +21,7 @@ import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 import net.jqwik.api.statistics.Statistics;
 
@@ -44,6 +45,7 @@ class SlowNodeProperties {
   }
 
   @Property(tries = 20, edgeCases = EdgeCasesMode.NONE)
+  @Tag("long")
   void powerLossWithASlowDiskKeepsCommittedEntries(@ForAll("slowDisksThatLosePower") SimPlan plan) {
     RunResult run = ClusterObserver.of(plan).result();
 
@@ -53,12 +55,14 @@ class SlowNodeProperties {
   }
 
   @Property(tries = 2, edgeCases = EdgeCasesMode.NONE)
+  @Tag("long")
   void workflowsSurvivePowerLossWithASlowDisk(@ForAll("workflows") SimPlan plan) {
     assertThat(ClusterObserver.of(plan).result().counts().workflows()).isPositive();
   }
 
   /** The profile's rules require the move within ten seconds, and the return after healing. */
   @Property(tries = 1, edgeCases = EdgeCasesMode.NONE)
+  @Tag("long")
   void workLeavesOnlyTheSickNodeAndReturns(@ForAll("oneSickNode") SimPlan plan) {
     RunResult run = Simulation.run(plan);
     assertThat(run.violation()).isNull();

@@ -33,6 +33,7 @@ import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 
 /** The state depends only on the log, and one command does a bounded amount of work. */
@@ -42,6 +43,7 @@ class StateProperties {
   private static final String RESPONSE = new CompletionToken("root", "c", new UUID(0, 0)).signal();
 
   @Property(tries = 3, shrinking = ShrinkingMode.OFF)
+  @Tag("long")
   void replicasAgreeOnEveryKindOfCommand(@ForAll long seed) {
     Replicas replicas = new Replicas(seed, DeferredWork.RUN_BYTES);
     for (int format :
@@ -58,6 +60,7 @@ class StateProperties {
   }
 
   @Property(tries = 1, shrinking = ShrinkingMode.OFF)
+  @Tag("long")
   void replicasAgreeAndCommandsStaySmallUnderBursts(@ForAll long seed) {
     for (Bursts.Burst burst : Bursts.Burst.values()) {
       runBurst(seed, Format.NEWEST, burst);
@@ -85,6 +88,7 @@ class StateProperties {
 
   /** The oracle is an applier whose budget is never exceeded. */
   @Property(tries = 25, shrinking = ShrinkingMode.OFF)
+  @Tag("long")
   void workInStepsHasTheSameResultsAsAtomicWork(@ForAll long seed) {
     Random random = new Random(seed);
     StateReplica atomic = new StateReplica(Integer.MAX_VALUE);

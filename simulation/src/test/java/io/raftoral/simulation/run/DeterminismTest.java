@@ -37,6 +37,7 @@ class DeterminismTest {
   }
 
   @Test
+  @Tag("long")
   void sameSeedGivesTheSameRunInOneJvm() {
     for (int i = 0; i < SEEDS.size(); i++) {
       long seed = SEEDS.get(i);

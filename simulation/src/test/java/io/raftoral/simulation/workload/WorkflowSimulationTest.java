@@ -92,6 +92,7 @@ class WorkflowSimulationTest {
   }
 
   @Test
+  @Tag("long")
   void workflowRunsAreRepeatable() {
     assertThat(Simulation.run(plan(21)).hash())
         .isEqualTo(Simulation.run(plan(21), Trace.full()).hash());

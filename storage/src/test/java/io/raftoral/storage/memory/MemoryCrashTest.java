@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 class MemoryCrashTest {
 
   @Test
+  @Tag("long")
   void acknowledgedWritesSurviveEveryCrash() {
     int crashes = 0;
     int lost = 0;

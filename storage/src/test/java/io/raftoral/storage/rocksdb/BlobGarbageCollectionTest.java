@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,6 +23,7 @@ class BlobGarbageCollectionTest {
   @TempDir private Path directory;
 
   @Test
+  @Tag("long")
   void collectsBlobGarbageOnlyWhileTheRatioIsHigh() {
     RocksStateStore store = RocksStateStore.open(directory.resolve("state"), 64 << 10);
     int round = 0;

@@ -262,6 +262,7 @@ class DamagedFilesTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("long")
   void everyMissingFileOfTheLogIsNoticedOrHarmless(LogLayout type) throws IOException {
     Path original = writeLog(type);
     Image expected = readLog(copy(original), type);

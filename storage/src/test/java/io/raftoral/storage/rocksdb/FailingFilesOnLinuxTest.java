@@ -130,6 +130,7 @@ class FailingFilesOnLinuxTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("long")
   void aWriteErrorFailsTheRocksDbLogWithoutDataLoss(FailingDevice failingDevice)
       throws IOException {
     assertFailsWithoutDataLoss(failingDevice, LogLayout.ROCKSDB, failingDevice::inject);
@@ -195,6 +196,7 @@ class FailingFilesOnLinuxTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("long")
   void stateStoreRejectsWritesAndKeepsFlushedDataAfterAnIoError(FailingDevice failingDevice)
       throws IOException {
     Path directory = withoutDirectIo(temporary.resolve("state"));

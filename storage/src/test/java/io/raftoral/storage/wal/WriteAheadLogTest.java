@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -155,6 +156,7 @@ class WriteAheadLogTest {
    * survive. Any further records must be a prefix of those written afterwards.
    */
   @Test
+  @Tag("long")
   void syncedAndRecoveredRecordsSurviveCrashesAndDiskFaults() throws IOException {
     for (int seed = 0; seed < 300; seed++) {
       Random random = new Random(seed);

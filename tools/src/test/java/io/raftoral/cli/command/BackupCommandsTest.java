@@ -83,6 +83,7 @@ class BackupCommandsTest {
   }
 
   @Test
+  @Tag("long")
   void aBackupIsTakenInspectedAndRestored() throws Exception {
     String file = temporary.resolve("b.raftoral").toString();
     try (RaftoralNode node = node(temporary.resolve("old")).start()) {

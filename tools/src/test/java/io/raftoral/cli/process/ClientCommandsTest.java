@@ -77,6 +77,7 @@ class ClientCommandsTest {
   }
 
   @Test
+  @Tag("long")
   void theRetryLoopSampleRetriesUntilItSucceeds() {
     run(
         "workflow",

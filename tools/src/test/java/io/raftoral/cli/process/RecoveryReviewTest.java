@@ -122,6 +122,7 @@ class RecoveryReviewTest {
   }
 
   @Test
+  @Tag("long")
   void aStepThatWasInFlightIsFoundByTheProvidersRecordsAndCannotBeSkipped() throws IOException {
     // The charge succeeds only after the backup, and the booking never does.
     service.execute("ALTER TABLE provider RENAME TO down");
@@ -182,6 +183,7 @@ class RecoveryReviewTest {
   }
 
   @Test
+  @Tag("long")
   void aRunThatIsTooLargeToRestartIsReportedBeforeAnythingIsUndone() throws IOException {
     String large = "x".repeat(800_000);
     List<String> ids = List.of("journal", "inbox");

@@ -20,6 +20,7 @@ import java.util.UUID;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -195,6 +196,7 @@ class BatchTargetsTest {
 
   /** Each run's name says whether it matches at the preview, a second dry run and the start. */
   @Test
+  @Tag("long")
   void aBatchAffectsOnlyTheRunsThatEveryDryRunCountedAndThatStillMatch() {
     List<String> names = List.of("nnn", "nny", "nyn", "nyy", "ynn", "yny", "yyn", "yyy");
     names.forEach(name -> console.client().start(STAGED, prefix + name, ""));

@@ -167,6 +167,7 @@ class HttpWatchTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("long")
   void encryptedValuesArriveWholeOrTheErrorNamesTheOption(boolean decrypts) {
     NodeBuilder node =
         node()
@@ -235,6 +236,7 @@ class HttpWatchTest {
   }
 
   @Test
+  @Tag("long")
   void stalledReadersOfLargeValuesAreLimitedAndDoNotDelaySmallOnes() throws IOException {
     try (TestConsole console = TestConsole.of(node().start())) {
       // A quarter of the budget, and more than the sockets buffer.

@@ -173,6 +173,7 @@ class ReportedOutcomesTest {
   }
 
   @Test
+  @Tag("long")
   void aStartSaysWhetherItHasCreatedARun() {
     assertThat(start("finished", "free", "NEVER")).isTrue();
     assertThat(result("finished")).isEqualTo("paid");
@@ -281,6 +282,7 @@ class ReportedOutcomesTest {
   }
 
   @Test
+  @Tag("long")
   void aBatchDoesNotReportARunAsRecoveredThatStillWaitsOrStillAttemptsTheStep() {
     start("waiting", "x", "NEVER");
     start("slow", "slow", "NEVER");
@@ -324,6 +326,7 @@ class ReportedOutcomesTest {
   }
 
   @Test
+  @Tag("long")
   void aPreviewChecksAStepThatAPauseHolds() {
     console.client().pauseType("order");
     console.client().pauseType("plain");
@@ -381,6 +384,7 @@ class ReportedOutcomesTest {
   }
 
   @Test
+  @Tag("long")
   void eachCallHasItsOwnResultType() {
     for (String service : List.of("refund", "find")) {
       start(service, service, "NEVER");
@@ -393,6 +397,7 @@ class ReportedOutcomesTest {
   }
 
   @Test
+  @Tag("long")
   void aHeldStepThatIsCompletedOrFailedShowsOnlyItsExecutedAttempts() {
     List<String> retried = List.of("completed-retry", "failed-retry");
     for (String id : retried) {

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -111,6 +112,7 @@ class UpdateWithStartTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 1_100_000})
+  @Tag("long")
   void eachKeyUpdatesTheNewOrExistingRunOnce(int length) {
     String id = "once-" + length;
     String value = "a".repeat(length);

@@ -47,6 +47,7 @@ class SoleNodeTest {
   }
 
   @Test
+  @Tag("long")
   void theDirectoryOfAnInitialMemberOfThreeIsRefused() {
     String own = "127.0.0.1:" + FreePorts.next();
     String peers =

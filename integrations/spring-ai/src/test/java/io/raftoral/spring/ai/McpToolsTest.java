@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.ai.chat.client.ChatClient;
 import org.springframework.ai.mcp.SyncMcpToolCallbackProvider;
@@ -148,6 +149,7 @@ class McpToolsTest {
   }
 
   @Test
+  @Tag("long")
   void aRunReplaysWhileTheServerIsDown() {
     try (VirtualCluster cluster = cluster()) {
       SimulatedRun<String> run = cluster.start(Agent::run, "a", "Do I need an umbrella in Oslo?");

@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -434,6 +435,7 @@ class ProviderResponsesTest {
     "Anthropic,client",
     "Anthropic,stream"
   })
+  @Tag("long")
   void theAttemptTimeoutReplacesAShorterRequestTimeout(String kind, String api) {
     clientTimeout = Duration.ofMillis(200);
     try (ScriptedProvider slow =

@@ -11,6 +11,7 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -26,6 +27,7 @@ class BootstrapPropertyTest {
     "raftoral.kubernetes.managed=true, false",
     "raftoral.bootstrap=majority, true"
   })
+  @Tag("long")
   void allInitialMembersAreRequiredByDefault(
       String property, boolean bootstraps, @TempDir Path root) {
     String second = "127.0.0.1:" + FreePorts.next();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -22,6 +23,7 @@ class SingleSettingTest {
           .withBean(WorkflowType.class, () -> ECHO);
 
   @Test
+  @Tag("long")
   void aDataDirectoryIsEnough(@TempDir Path directory) {
     application
         .withPropertyValues("raftoral.data-dir=" + directory)

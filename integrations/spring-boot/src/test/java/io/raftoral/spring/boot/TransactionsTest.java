@@ -15,6 +15,7 @@ import io.raftoral.workflow.WorkflowFailedException;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -108,6 +109,7 @@ class TransactionsTest {
   }
 
   @Test
+  @Tag("long")
   void aRejectedRowDegradesTheHealthUntilItIsDiscarded(@Autowired RaftoralHealthIndicator health) {
     client.start(Refund::run, "ended", "ended").result();
     commit(() -> transactions.signal("ended", "late", "null"));

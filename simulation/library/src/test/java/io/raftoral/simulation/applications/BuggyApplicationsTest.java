@@ -113,6 +113,7 @@ class BuggyApplicationsTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("long")
   void theCorrectedApplicationPasses(Bug bug) {
     plans(SEED, TRIES_OF_CORRECT_CODE).forEach(plan -> bug.test.accept(plan, true));
   }

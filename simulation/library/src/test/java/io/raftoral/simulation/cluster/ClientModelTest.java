@@ -115,6 +115,7 @@ class ClientModelTest {
   }
 
   @Test
+  @Tag("long")
   void historiesOfASimulatedClusterAreLinearizable() {
     forEachHistory((seed, rounds) -> new Simulation(seed).run(rounds));
   }
@@ -126,6 +127,7 @@ class ClientModelTest {
   }
 
   @Test
+  @Tag("long")
   void historiesOfRealThreadsAreLinearizable(@TempDir Path directory) {
     ClientHistory.Tokens tokens = new ClientHistory.Tokens();
     try (ExecutorService threads = Executors.newCachedThreadPool();

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -231,6 +232,7 @@ class CodecOutageTest {
    * after every effect.
    */
   @Test
+  @Tag("long")
   void anOutageMayBeginAtAnyCallOfTheCodec() {
     WorkflowType<String, String> child =
         WorkflowType.of(

@@ -213,6 +213,7 @@ class CooperativeSchedulingTest {
 
   @ParameterizedTest
   @EnumSource(Disaster.class)
+  @Tag("long")
   void signalWinsRaceAgainstTimerWithACrashAtEveryStep(Disaster disaster) {
     cluster
         .everyStepOf(Trial::run, "w")
@@ -223,6 +224,7 @@ class CooperativeSchedulingTest {
 
   @ParameterizedTest
   @EnumSource(Disaster.class)
+  @Tag("long")
   void updateChargesOnceWithACrashAtEveryStep(Disaster disaster) {
 
     cluster

@@ -12,6 +12,7 @@ import io.raftoral.workflow.Schedules;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.WorkflowSchedule;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -70,6 +71,7 @@ class DeclaredSchedulesTest {
   }
 
   @Test
+  @Tag("long")
   void withoutAChangedBuildAnEarlierDeclarationWaitsForAnHour() {
     try (VirtualCluster cluster = VirtualCluster.of(1).register(Cleanup.class).open()) {
       Schedules schedules = cluster.client().schedules();

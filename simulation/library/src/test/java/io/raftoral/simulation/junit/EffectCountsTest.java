@@ -11,6 +11,7 @@ import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -66,6 +67,7 @@ class EffectCountsTest {
   }
 
   @Test
+  @Tag("long")
   void countersSurviveCrashesAndCarryOverToTheNextRun() {
     cluster
         .everyStepOf(printer, "p", 1)

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -209,6 +210,7 @@ class EveryDueTimeTest {
   }
 
   @Test
+  @Tag("long")
   void aBacklogMayExceedTheBuffer() {
     open(1, Owners.LEADER);
     Duration period = Duration.ofSeconds(1);

@@ -17,6 +17,7 @@ import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -53,6 +54,7 @@ class ExpiredKeyTest {
     "failed run, 23",
     "failed run, 25"
   })
+  @Tag("long")
   void aStepWaitsForAConfirmationOnceItsRequestIsADayOld(String delay, int hours) {
     service.inject("charge", LOST_REPLY);
     boolean isOperators = delay.equals("operator") || delay.equals("failed run");

@@ -111,6 +111,7 @@ class FaultCoverageTest {
 
   @ParameterizedTest
   @CsvSource({"sleep, false", "sleep, true", "signal, false", "call, false"})
+  @Tag("long")
   void aDoubleChargeAfterALongWaitIsFound(String wait, boolean everyNode) {
     Duration time = Duration.ofMinutes(1);
     var type =

@@ -193,6 +193,7 @@ class FaultTargetsTest {
   }
 
   @Test
+  @Tag("long")
   void theTextInAReportRepeatsEveryEvent() {
     SimulatedCluster.Workload test =
         cluster -> {

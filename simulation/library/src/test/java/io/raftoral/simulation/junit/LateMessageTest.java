@@ -341,6 +341,7 @@ class LateMessageTest {
 
   @ParameterizedTest
   @CsvSource({"returns, 1", "race, 1", "step, 1 then 2"})
+  @Tag("long")
   void aPollAfterAnOverdueSleepFindsOnlyTheSignalsThatCameInTime(String form, String result) {
     WorkflowCode<String, String> auction =
         (context, _) -> {

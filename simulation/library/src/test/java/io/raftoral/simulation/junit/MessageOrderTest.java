@@ -130,6 +130,7 @@ class MessageOrderTest {
   /** Event {@code n} occurs in second {@code 2n + 2}, while a slow handler excludes all code. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
+  @Tag("long")
   void eventsThatPileUpKeepTheirOrder(int seed) {
     List<String> kinds =
         new Random(seed)
@@ -320,6 +321,7 @@ class MessageOrderTest {
     "awaits, confirm ping release",
     "receives, confirm ping release"
   })
+  @Tag("long")
   void anUpdateWaitsForACompensation(String form, String expected) {
     var type = seat(form);
     for (Owners owners : OWNERS) {

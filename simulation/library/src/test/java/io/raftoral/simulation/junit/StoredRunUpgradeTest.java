@@ -335,6 +335,7 @@ class StoredRunUpgradeTest {
     "static, 1, refused, 1",
     "static, 1, refused lost lost, 1"
   })
+  @Tag("long")
   void aStepThatOptsInIsReportedExactlyIfItsNewKeyCanChargeTwice(
       String accessor, int deployAfterMinutes, String faults, int charges) {
     Payments payments = new Payments();

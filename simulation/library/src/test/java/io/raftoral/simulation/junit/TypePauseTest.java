@@ -159,6 +159,7 @@ class TypePauseTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("long")
   void aPauseHoldsEveryKindOfStepThroughRestartsAndBeyondItsTotalTimeout(Step step) {
     open((context, _) -> step(context, step).withTotalTimeout(ofSeconds(30)).call());
     startWorker();
@@ -432,6 +433,7 @@ class TypePauseTest {
   }
 
   @Test
+  @Tag("long")
   void aStepThatSleepsInItsOwnQueueIsNotHeldASecondTime() {
     open((context, _) -> step(context, Step.LIMITED).call());
     callTime = ofSeconds(35);

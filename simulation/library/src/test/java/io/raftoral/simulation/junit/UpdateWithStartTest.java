@@ -17,6 +17,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.Update;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -78,6 +79,7 @@ class UpdateWithStartTest {
   }
 
   @Test
+  @Tag("long")
   void repeatedCallsTakeEffectOnceWithACrashAtEveryStep() {
     // The steps include those of the cart that the requests start.
     cluster

@@ -16,6 +16,7 @@ import io.raftoral.workflow.annotation.Signal;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -143,6 +144,7 @@ class WorkflowMessagesTest {
 
   @ParameterizedTest
   @MethodSource("disasters")
+  @Tag("long")
   void signalsArriveOnceAndInOrderWithACrashAtEveryStep(Disaster disaster) {
     cluster
         .everyStepOf(Player::run, "parent", "")

@@ -18,6 +18,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,6 +62,7 @@ class LawsTest {
   }
 
   @Test
+  @Tag("long")
   void sampledProgramsKeepTheLaws(@TempDir Path directory) throws IOException {
     LawSearch search =
         new LawSearch(20, LawSearch.Scenarios.ALL, directory, directory.resolve("passed.txt"));
@@ -97,6 +99,7 @@ class LawsTest {
           SERVICE_CALL_IS_A_SIDE_EFFECT: {SERVICE} {} | []
           EFFECT_WRITES_ARE_NOT_LOST: {EFFECT_WRITES_FIELD} {} | [FAILOVER]
           """)
+  @Tag("long")
   void theChecksDetectTheKnownFaultsOfStoredEdition1Runs(
       Rule rule, String line, @TempDir Path directory) {
     Case known = Case.parse("ONE_NODE PLAIN REBUILD RETURN " + line);

@@ -33,6 +33,7 @@ class SurplusLawsTest {
   }
 
   @Test
+  @Tag("long")
   void sampledWarningsAreCompleteAndJustified() {
     long first = SurplusProgram.FIRST_PAIRING_SEED;
     assertThat(new SurplusSearch(directory).violations(LongStream.range(first, first + 10).boxed()))

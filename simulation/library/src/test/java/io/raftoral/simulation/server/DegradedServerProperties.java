@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 
 /**
@@ -127,6 +128,7 @@ class DegradedServerProperties {
   }
 
   @Property
+  @Tag("long")
   void serverWhoseDiskHangsStopsServingAtTheLimitOfEarlyApply(
       @ForAll boolean leads, @ForAll boolean localReads) {
     VirtualServers cluster = new VirtualServers(1, 3);

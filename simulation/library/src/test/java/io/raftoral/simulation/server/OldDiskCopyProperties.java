@@ -10,6 +10,7 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 
 /** Tests clusters in which a disk returns from an old copy, such as a volume snapshot. */
@@ -19,6 +20,7 @@ class OldDiskCopyProperties {
    * numbers of commands a shorter, equal or longer log.
    */
   @Property(tries = 60, seed = "1")
+  @Tag("long")
   void serverWithLostWritesServesNothingStopsAndKeepsItsData(
       @ForAll long seed,
       @ForAll @IntRange(min = 1, max = 3) int minority,

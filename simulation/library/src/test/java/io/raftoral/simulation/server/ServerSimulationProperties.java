@@ -25,6 +25,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.RandomDistribution;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 import net.jqwik.api.Tuple;
 import net.jqwik.api.lifecycle.PerProperty;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
@@ -55,6 +56,7 @@ class ServerSimulationProperties {
   }
 
   @Property(tries = 100)
+  @Tag("long")
   void correctStateMachineIsLinearizable(
       @ForAll("steps") List<ServerStep> steps, @ForAll long seed) {
     ServerSimulation.of(Counters::new).seed(seed).run(steps).assertLinearizable();
@@ -94,6 +96,7 @@ class ServerSimulationProperties {
 
   @Property(tries = 100, seed = "1", shrinking = ShrinkingMode.FULL)
   @PerProperty(ExpectShrunkCounterexample.class)
+  @Tag("long")
   void faultyRestoreIsFoundAndShrunk(@ForAll("steps") List<ServerStep> steps) {
     ServerSimulation.of(MergingCounters::new).run(steps).assertLinearizable();
   }

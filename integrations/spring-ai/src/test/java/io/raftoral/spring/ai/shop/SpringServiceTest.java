@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.ai.chat.client.ChatClient;
@@ -121,6 +122,7 @@ class SpringServiceTest {
   }
 
   @Test
+  @Tag("long")
   void aSubscriberReceivesTheResponseWhileItStreams() {
     var run = client.start(SupportAgent::run, "l-1", "say it slowly");
     Flux<AnswerPart> answerStream =

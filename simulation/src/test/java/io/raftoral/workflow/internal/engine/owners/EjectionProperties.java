@@ -9,6 +9,7 @@ import net.jqwik.api.Combinators;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.statistics.Statistics;
 
 /** Generates measurements, elections, outages and restarts. */
@@ -47,6 +48,7 @@ class EjectionProperties {
   }
 
   @Property(tries = 30, seed = "1")
+  @Tag("long")
   void ejectionsAreThirtySecondsApartUnlessTheNodeRestarts(@ForAll("events") List<Event> events) {
     long restarts = events.stream().filter(event -> event.kind == Kind.RESTART).count();
     long ejections = ejections(events, true, false);

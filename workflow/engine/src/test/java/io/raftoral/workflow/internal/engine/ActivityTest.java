@@ -107,6 +107,7 @@ class ActivityTest {
   }
 
   @Test
+  @Tag("long")
   void aRepeatedlyFailingEffectReportsItsErrorAndNextRetry() {
     TestCluster cluster = started((context, input) -> call(context, "charge"));
     cluster.settle();

@@ -35,6 +35,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -391,6 +392,7 @@ class CodePositionTest {
 
   @ParameterizedTest
   @MethodSource("layouts")
+  @Tag("long")
   void aSuspendingHandlerKeepsTheResultOfAnAtMostOnceStep(Layout layout) {
     Function<Boolean, WorkflowType<String, String>> build =
         fixed ->

@@ -152,6 +152,7 @@ class EffectReturnedTest {
   }
 
   @Test
+  @Tag("long")
   void aSerializationFailureNeverCountsAsNotExecuted() {
     RetryPolicy retryAnyException = FIVE_ATTEMPTS.notExecutedOn(List.of(RuntimeException.class));
     assertExecutedOnceAndBlocked(

@@ -10,6 +10,7 @@ import io.raftoral.workflow.internal.engine.replica.Branch;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.ServiceLoader;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.Extension;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated("another test would take the violation")
 class InvariantsTest {
   @Test
+  @Tag("long")
   void aViolationFailsTheTestAndNotTheRun() {
     WorkflowType<String, String> type =
         WorkflowType.of(

@@ -225,6 +225,7 @@ class LargeWorkTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
+  @Tag("long")
   void aDescendantStartsNoSideEffectBeforeTheStepsReachIt(boolean terminate) {
     WorkflowType<String, String> leaf =
         type(

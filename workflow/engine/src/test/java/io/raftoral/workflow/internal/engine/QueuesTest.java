@@ -269,6 +269,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
+  @Tag("long")
   void theRateLimitHoldsDespiteNodeFailures() {
     for (Trouble trouble : Trouble.values()) {
       TestCluster testCluster =

@@ -21,6 +21,7 @@ import io.raftoral.workflow.internal.wire.Result;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -86,6 +87,7 @@ class RebuildTest {
   }
 
   @Test
+  @Tag("long")
   void aRefusedThreadIsRebuiltInTheSameTerm() {
     TestCluster cluster = started("calca");
     cluster.commit();

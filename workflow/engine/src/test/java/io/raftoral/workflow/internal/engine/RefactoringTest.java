@@ -112,6 +112,7 @@ class RefactoringTest {
   }
 
   @Test
+  @Tag("long")
   void aPendingSignalAloneStopsTheRenameOfItsHandler() {
     assertThat(
             scenarioWith(Stored.QUEUED)

@@ -378,6 +378,7 @@ class RunMemoryTest extends Scenarios {
   }
 
   @Test
+  @Tag("long")
   void queuedStartsThatBeginAtOnceKeepTheirInputsAndStayWithinTheBudget() {
     TestCluster testCluster = cluster(false, this::callService);
     assertAccepted(testCluster, new Request.PutQueue("q", QueueLimits.NONE, false, "put"));

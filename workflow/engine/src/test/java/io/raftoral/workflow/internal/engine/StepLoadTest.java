@@ -468,6 +468,7 @@ class StepLoadTest extends QueueScenarios {
   }
 
   @Test
+  @Tag("long")
   void aBacklogBehindHangingCallsLeavesMemoryForOtherSteps() {
     TestCluster testCluster =
         cluster(

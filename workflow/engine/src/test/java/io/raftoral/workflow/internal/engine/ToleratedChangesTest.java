@@ -108,6 +108,7 @@ class ToleratedChangesTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("long")
   void aFieldAddedToAReplicatedRecordIsTolerated(OwnersMode owners) {
     DeployedCluster cluster =
         rollOutAndBack(

@@ -120,6 +120,7 @@ class FullDiskTest {
   }
 
   @Test
+  @Tag("long")
   void theNodeWithFreeSpaceEventuallyLeads() {
     freeMib.put("n1", 20L);
     freeMib.put("n2", 30L);

@@ -197,6 +197,7 @@ class LargeValueRequestsTest {
   }
 
   @Test
+  @Tag("long")
   void aWorkerAndAClientWithoutTheStoreExchangeLargeValues() {
     try (RaftoralNode node = start();
         RaftoralClient client =

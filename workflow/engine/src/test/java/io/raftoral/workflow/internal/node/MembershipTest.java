@@ -201,6 +201,7 @@ class MembershipTest {
   }
 
   @Test
+  @Tag("long")
   void aRemovedNodeDetectsItsRemovalAndPointsToTheRemainingMembers() {
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll();
         RaftoralClient client = cluster.remote()) {
@@ -219,6 +220,7 @@ class MembershipTest {
   }
 
   @Test
+  @Tag("long")
   void aLearnerVotesOnlyAfterPromotion() {
     try (TestCluster cluster = new TestCluster(directory, 1, TWICE).startAll()) {
       RaftoralClient client = cluster.leader().client();
@@ -235,6 +237,7 @@ class MembershipTest {
   }
 
   @Test
+  @Tag("long")
   void unsafeOrInvalidMembershipChangesAreRejected() {
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll();
         RaftoralClient client =

@@ -138,6 +138,7 @@ class NodeBootstrapTest {
   }
 
   @Test
+  @Tag("long")
   void mistakenBootstrapStopsForGoodWhenTheOriginalClusterReturns() {
     bootstrapAndAddNodes(List.of("n1"), "n2", "n3");
     killNodes();
@@ -202,6 +203,7 @@ class NodeBootstrapTest {
   }
 
   @Test
+  @Tag("long")
   void nodesDoNotBootstrapWhenPeersGrowsFromOneNameToThree() {
     peers = peerList(List.of("n1"));
     start(builder("n1").peers(peers)).client().start(TWICE, "paid", 21).result();

@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -160,6 +161,7 @@ class NodeLifecycleTest {
   }
 
   @Test
+  @Tag("long")
   void acknowledgedWritesSurviveKillAndClose() {
     for (int i = 0; i < 3; i++) {
       RaftoralNode node = singleNode().start();
@@ -253,6 +255,7 @@ class NodeLifecycleTest {
   }
 
   @Test
+  @Tag("long")
   void aNodeThatFailedTellsItsListenerAndItsClientsWhy() throws Exception {
     CompletableFuture<Throwable> reported = new CompletableFuture<>();
     NodeListener listener =

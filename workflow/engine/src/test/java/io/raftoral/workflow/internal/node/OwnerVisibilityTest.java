@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,6 +59,7 @@ class OwnerVisibilityTest {
   }
 
   @Test
+  @Tag("long")
   void aRunsDescriptionNamesItsOwner() {
     try (TestCluster cluster = new TestCluster(directory, 3, order)) {
       cluster.owners = Owners.EVERY_NODE;

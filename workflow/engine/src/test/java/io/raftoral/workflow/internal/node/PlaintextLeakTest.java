@@ -357,6 +357,7 @@ class PlaintextLeakTest {
   }
 
   @Test
+  @Tag("long")
   void aClusterWithOpenRunsGetsItsCodecNodeByNode() {
     try (TestCluster cluster = new TestCluster(directory, 3, WAITING).startAll()) {
       cluster.leader().client().start(WAITING, "w", "a").signal("go", "1");

@@ -10,6 +10,7 @@ import io.raftoral.workflow.internal.wire.Request;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Node n1 is cut off from the leader, and n2 is up to date. */
@@ -29,6 +30,7 @@ class ReadRelayTest extends RequestServerFixture {
   }
 
   @Test
+  @Tag("long")
   void theClusterStatusComesFromThePeerIfItResponds() throws Exception {
     replica.relay = 2;
     Answer view = new Answer.Cluster(new ClusterStatus("c", List.of(status("n3")), ""));

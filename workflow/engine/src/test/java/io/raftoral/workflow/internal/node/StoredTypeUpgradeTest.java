@@ -127,6 +127,7 @@ class StoredTypeUpgradeTest {
   }
 
   @Test
+  @Tag("long")
   void aNewClusterNeverSeesTheCheck() {
     assertThat(editionOfNewRun("first", PLAIN)).isEqualTo(3);
     assertThat(editionOfNewRun("second", PLAIN)).isEqualTo(3);

@@ -108,6 +108,7 @@ class StuckCodeTest {
   }
 
   @Test
+  @Tag("long")
   void shadowsOfATerminatedRunAreReportedToo() throws InterruptedException {
     CountDownLatch everywhere = new CountDownLatch(3);
     WorkflowType<String, String> type =
@@ -126,6 +127,7 @@ class StuckCodeTest {
   }
 
   @Test
+  @Tag("long")
   void aTerminatedRunThatBlocksInterruptiblyIsInterrupted() throws InterruptedException {
     CountDownLatch ended = new CountDownLatch(1);
     WorkflowType<String, String> type =
@@ -147,6 +149,7 @@ class StuckCodeTest {
   }
 
   @Test
+  @Tag("long")
   void aRetryLoopThatCatchesEveryThrowableIsParkedAfterItsRunEnds() throws InterruptedException {
     AtomicReference<Thread> thread = new AtomicReference<>(Thread.currentThread());
     WorkflowType<String, String> type =

@@ -11,6 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -60,6 +61,7 @@ class BillingTest {
   }
 
   @RepeatedTest(2)
+  @Tag("long")
   void aSubscriptionIsBilledEveryMonth(SimulatedCluster cluster) {
     subscribe("ann", 900);
     assertPrice("ann", 900);
@@ -84,6 +86,7 @@ class BillingTest {
   }
 
   @Test
+  @Tag("long")
   void theInvoicesAreRightUnderFaults(SimulatedCluster.Builder builder) {
     builder.reset(this::clearTables);
     for (long seed = 0; seed < 3; seed++) {

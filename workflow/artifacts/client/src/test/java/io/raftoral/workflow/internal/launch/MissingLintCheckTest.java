@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +42,7 @@ class MissingLintCheckTest {
 
   @ParameterizedTest(name = "{index}")
   @ValueSource(strings = {READS_THE_CLOCK, PLAIN})
+  @Tag("long")
   void aBuildThatCannotFindTheLintFailsWithTheLinesToAdd(String source) throws Exception {
     Compilation compilation = javac(source, "-proc:full");
 
@@ -50,6 +52,7 @@ class MissingLintCheckTest {
   }
 
   @Test
+  @Tag("long")
   void theLintRunsFromTheProcessorPath() throws Exception {
     Compilation compilation =
         javac(READS_THE_CLOCK, "-processorpath", System.getProperty("java.class.path"));
