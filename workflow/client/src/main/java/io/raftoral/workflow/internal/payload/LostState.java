@@ -170,6 +170,7 @@ final class LostState {
 
   private static boolean isPlainRecord(Class<?> type) {
     return type.isRecord()
+        && !ValueFields.isCustomized(type)
         && ValueFields.of(type) != null
         && KEEPS_COMPONENTS.get(type)
         && BeanFields.of(type).unwritten().isEmpty()

@@ -1,17 +1,19 @@
 package io.raftoral.workflow.internal.payload;
 
-import java.lang.annotation.Annotation;
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.InaccessibleObjectException;
 import java.lang.reflect.Modifier;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.introspect.AnnotatedField;
 
 /**
- * The fields of a pure data class: a record, a Kotlin data class, or a bean with a getter and a
- * setter for each field.
+ * The fields of a pure data class: a record, a Kotlin data class, a bean with a getter and a setter
+ * for each field, or a class with its own {@code equals}. Fields that JSON ignores are left out.
  */
 record ValueFields(List<Field> all) {
   private static final ClassValue<Optional<ValueFields>> CACHE =
@@ -38,18 +40,26 @@ record ValueFields(List<Field> all) {
   }
 
   private static @Nullable ValueFields read(Class<?> type) {
-    if (RoundTripCheck.isPlatform(type) || mayCustomizeSerialization(type.getAnnotations())) {
+    if (RoundTripCheck.isPlatform(type)) {
       return null;
     }
-    List<java.lang.reflect.Field> fields =
-        Arrays.stream(type.getDeclaredFields())
-            .filter(field ->
-                !Modifier.isStatic(field.getModifiers())
-                    && !Modifier.isTransient(field.getModifiers()))
-            .toList();
-    if (!(type.isRecord() || isDataClass(type) || isBean(type, fields))
-        || fields.stream().anyMatch(field -> mayCustomizeSerialization(field.getAnnotations()))) {
-      return null;
+    // Journals have hashes of all fields of a plain class, even of those whose getter is ignored.
+    List<java.lang.reflect.Field> fields = declared(type);
+    boolean hasComponents = type.isRecord() || isDataClass(type);
+    if (isCustomized(type)
+        || !(hasComponents || (type.getSuperclass() == Object.class && isBean(type, fields)))) {
+      BeanFields json = BeanFields.of(type);
+      fields = new ArrayList<>(json.state().stream().map(AnnotatedField::getAnnotated).toList());
+      if (!hasComponents && !isBean(type, fields)) {
+        // A service may have getters too, but only a value has an equals method.
+        if (!overridesEquals(type)) {
+          return null;
+        }
+        fields.removeAll(json.unwritten().stream().map(AnnotatedField::getAnnotated).toList());
+      }
+      if (fields.isEmpty()) {
+        return null;
+      }
     }
     try {
       fields.forEach(field -> field.setAccessible(true));
@@ -59,9 +69,17 @@ record ValueFields(List<Field> all) {
     return new ValueFields(fields.stream().map(Field::new).toList());
   }
 
-  /** Whether the annotations may customize serialization. */
-  private static boolean mayCustomizeSerialization(Annotation[] annotations) {
-    return Arrays.stream(annotations)
+  private static List<java.lang.reflect.Field> declared(Class<?> type) {
+    return Arrays.stream(type.getDeclaredFields())
+        .filter(field ->
+            !Modifier.isStatic(field.getModifiers()) && !Modifier.isTransient(field.getModifiers()))
+        .toList();
+  }
+
+  /** Whether annotations of the class or its fields may customize serialization. */
+  static boolean isCustomized(Class<?> type) {
+    return Stream.<AnnotatedElement>concat(Stream.of(type), declared(type).stream())
+        .flatMap(element -> Arrays.stream(element.getAnnotations()))
         .map(annotation -> annotation.annotationType().getName())
         .anyMatch(name ->
             name.contains(".jackson.")
@@ -78,8 +96,7 @@ record ValueFields(List<Field> all) {
   }
 
   private static boolean isBean(Class<?> type, List<java.lang.reflect.Field> fields) {
-    return type.getSuperclass() == Object.class
-        && !fields.isEmpty()
+    return !fields.isEmpty()
         && Arrays.stream(type.getDeclaredConstructors())
             .anyMatch(each -> each.getParameterCount() == 0)
         && fields.stream()
@@ -89,6 +106,12 @@ record ValueFields(List<Field> all) {
               return hasMethod(type, "set" + name, 1)
                   && Stream.of("get", "is").anyMatch(verb -> hasMethod(type, verb + name, 0));
             });
+  }
+
+  private static boolean overridesEquals(Class<?> type) {
+    return Arrays.stream(type.getMethods())
+        .anyMatch(
+            each -> each.getName().equals("equals") && each.getDeclaringClass() != Object.class);
   }
 
   private static boolean hasMethod(Class<?> type, String method, int parameters) {

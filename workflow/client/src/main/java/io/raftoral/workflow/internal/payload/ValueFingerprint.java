@@ -8,11 +8,14 @@ import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.net.URI;
 import java.time.Instant;
+import java.time.ZoneId;
 import java.time.temporal.TemporalAccessor;
 import java.time.temporal.TemporalAmount;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Currency;
+import java.util.Date;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -31,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  * new field defaults to.
  *
  * <p>Only strings, numbers, times, enums, JDK collections and {@linkplain ValueFields pure data
- * objects} are hashed. Other objects, such as connections, legitimately differ between nodes. The
- * order of sets and maps is ignored.
+ * objects} are hashed. Other objects, such as connections, legitimately differ between nodes, so
+ * they count as null inside a value. The order of sets and maps is ignored.
  *
  * <p>To bound the cost, long strings and lists are hashed only in part.
  */
@@ -168,6 +171,7 @@ final class ValueFingerprint {
     return (mixed ^ mixed >>> 29) * 0xBF58_476D_1CE4_E5B9L;
   }
 
+  @SuppressWarnings("JavaUtilDate") // applications may pass one
   private long hash(@Nullable Object value) {
     remainingValues--;
     return switch (value) {
@@ -191,6 +195,9 @@ final class ValueFingerprint {
       case TemporalAmount time when isPlatform(time) -> text(time.toString());
       case URI address -> text(address.toString());
       case Locale locale -> text(locale.toLanguageTag());
+      case Currency currency -> text(currency.getCurrencyCode());
+      case ZoneId zone -> text(zone.getId());
+      case Date time -> time.getTime();
       case Optional<?> optional -> optional.isPresent() ? hash(optional.get()) : ABSENT;
       case List<?> list when isPlatform(list) -> ordered(list, list.size());
       case Collection<?> collection when isPlatform(collection) -> unordered(collection);
@@ -212,7 +219,9 @@ final class ValueFingerprint {
 
   private static boolean isPlatform(Object value) {
     String type = value.getClass().getName();
-    return type.startsWith("java.") || type.startsWith("kotlin.collections.");
+    return type.startsWith("java.")
+        || type.startsWith("kotlin.collections.")
+        || type.startsWith("com.google.common.collect.");
   }
 
   private static long text(String text) {
@@ -292,7 +301,10 @@ final class ValueFingerprint {
   private long object(Object value) {
     ValueFields fields = ValueFields.of(value.getClass());
     if (fields == null) {
-      throw new Incomparable();
+      if (depth == 0) {
+        throw new Incomparable();
+      }
+      return ABSENT;
     }
     enter();
     long hash = ABSENT;

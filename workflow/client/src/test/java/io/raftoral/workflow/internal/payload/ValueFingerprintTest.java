@@ -3,15 +3,22 @@ package io.raftoral.workflow.internal.payload;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonValue;
 import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Currency;
+import java.util.Date;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -22,7 +29,10 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongFunction;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -40,6 +50,9 @@ class ValueFingerprintTest {
       String id, Money price, List<String> items, @Nullable String note, int priority) {}
 
   record Traced(String id, @JsonIgnore long createdNanos) {}
+
+  @JsonIgnoreProperties("createdNanos")
+  record Stamped(String id, long createdNanos) {}
 
   record Node(String name, List<Object> next) {}
 
@@ -63,6 +76,87 @@ class ValueFingerprintTest {
     public int getCalls() {
       return calls.get();
     }
+  }
+
+  /** A service with visible state that is no value. */
+  public static class Fake {
+    private final List<String> calls = new ArrayList<>();
+    private String host = "";
+
+    public String getHost() {
+      return host;
+    }
+
+    public void setHost(String host) {
+      calls.add(host);
+      this.host = host;
+    }
+  }
+
+  record Plain(long cents) {}
+
+  record Aliased(@JsonAlias("amount") long cents) {}
+
+  @JsonIgnoreProperties("coupon")
+  record Trimmed(long cents) {}
+
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  record Lenient(@JsonFormat(shape = JsonFormat.Shape.STRING) long cents) {}
+
+  record Scalar(@JsonValue long cents) {}
+
+  record WithPart(long cents, Object part) {}
+
+  /** A bean with a cache. */
+  public static class Price {
+    @JsonIgnore final Object cache = new Object();
+    private long cents;
+
+    public long getCents() {
+      return cents;
+    }
+
+    public void setCents(long cents) {
+      this.cents = cents;
+    }
+  }
+
+  /** A bean whose property is inherited. */
+  public static class SalePrice extends Price {}
+
+  /** A value class that caches its hash code. */
+  public static final class Immutable {
+    private final long cents;
+    private int hash;
+
+    Immutable(long cents) {
+      this.cents = cents;
+    }
+
+    public long getCents() {
+      return cents;
+    }
+
+    Immutable hashed() {
+      hash = Long.hashCode(cents);
+      return this;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+      return other instanceof Immutable that && cents == that.cents;
+    }
+
+    @Override
+    public int hashCode() {
+      return hashed().hash;
+    }
+  }
+
+  private static Price priced(Price price, long cents) {
+    price.setCents(cents);
+    return price;
   }
 
   private static Address address(String city) {
@@ -100,6 +194,10 @@ class ValueFingerprintTest {
         List.of(address("Bonn"), address("Bonn")),
         List.of(Set.of(order("a", "1"), order("b", "1")), Set.of(order("b", "1"), order("a", "1"))),
         List.of(1, 1L),
+        List.of(new Traced("a", 1), new Traced("a", 2)),
+        List.of(new Stamped("a", 1), new Stamped("a", 2)),
+        List.of(List.of("a", new Service()), List.of("a", new Fake())),
+        List.of(new Immutable(5), new Immutable(5).hashed(), new Plain(5)),
         List.of(Optional.of("x"), Optional.of("x")));
   }
 
@@ -133,6 +231,9 @@ class ValueFingerprintTest {
         List.of(Instant.ofEpochMilli(1), Instant.ofEpochMilli(2)),
         List.of(LocalDate.EPOCH, LocalDate.EPOCH.plusDays(1)),
         List.of(Duration.ofSeconds(1), Duration.ofSeconds(2)),
+        List.of(Currency.getInstance("EUR"), Currency.getInstance("USD")),
+        List.of(ZoneId.of("Europe/Rome"), ZoneId.of("Asia/Tokyo")),
+        List.of(Date.from(Instant.ofEpochMilli(1)), Date.from(Instant.ofEpochMilli(2))),
         List.of(0.1, 0.2));
   }
 
@@ -144,6 +245,53 @@ class ValueFingerprintTest {
         .doesNotContain(ValueFingerprint.NONE);
   }
 
+  @Test
+  void aChangedPriceIsFoundInEveryShapeAndContainer() {
+    List<LongFunction<Object>> shapes =
+        List.of(
+            Plain::new,
+            Aliased::new,
+            Trimmed::new,
+            Lenient::new,
+            Scalar::new,
+            Immutable::new,
+            cents -> priced(new Price(), cents),
+            cents -> priced(new SalePrice(), cents),
+            cents -> new WithPart(cents, Currency.getInstance("EUR")),
+            cents -> new WithPart(cents, new Service()));
+    List<UnaryOperator<Object>> containers =
+        List.of(
+            value -> value,
+            value -> List.of(new Object(), value),
+            value -> Map.of("a", value),
+            Optional::of,
+            value -> new WithPart(1, value));
+
+    for (LongFunction<Object> shape : shapes) {
+      for (UnaryOperator<Object> container : containers) {
+        Object charged = container.apply(shape.apply(1000));
+        byte[] recorded = ArgumentFingerprints.ofValue(1, charged).prints();
+
+        assertThat(LongStream.of(1000, 1500).mapToObj(shape).map(container))
+            .as("%s", charged)
+            .map(value -> ArgumentFingerprints.ofValue(2, value).isChangedSince(recorded))
+            .containsExactly(false, true);
+      }
+    }
+  }
+
+  record Renamed(long amount) {}
+
+  @Test
+  void anAliasHidesARenameButNoOtherPrice() {
+    byte[] recorded = ArgumentFingerprints.ofValue(1, new Renamed(1000)).prints();
+
+    assertThat(ArgumentFingerprints.ofValue(2, new Aliased(1000)).isChangedSince(recorded))
+        .isFalse();
+    assertThat(ArgumentFingerprints.ofValue(2, new Aliased(1500)).isChangedSince(recorded))
+        .isTrue();
+  }
+
   static Stream<Object> incomparableValuesHaveNoFingerprint() {
     List<Object> cyclicList = new ArrayList<>();
     cyclicList.add(cyclicList);
@@ -151,10 +299,7 @@ class ValueFingerprintTest {
         new Object(),
         (Runnable) () -> {},
         new Service(),
-        List.of("a", new Service()),
-        Map.of("a", new Object()),
-        Optional.of(Thread.currentThread()),
-        new Traced("a", System.nanoTime()),
+        new Fake(),
         Path.of("/tmp/n1"),
         new Node("a", cyclicList),
         // Only some elements would be hashed, depending on the iteration order.

@@ -47,10 +47,12 @@ record GeneratedCheckout(String source) {
       public class Checkout {
         public enum Speed { FAST, SLOW }
         public record Item(String sku) {}
-        public record Buyer(String name) {}
+        public record Buyer(String name, String phone) {}
         public record Order(Long cents, Speed speed, List<Item> items, Buyer buyer, String unused) {}
         @JsonIgnoreProperties(ignoreUnknown = true)
         public record Quote(Long price, double rate) {}
+        @JsonIgnoreProperties("footer")
+        public record Letter(@JsonAlias("heading") String subject) {}
         public record Note(String text) {}
         public record Address(String city) {}
 
@@ -82,7 +84,7 @@ record GeneratedCheckout(String source) {
         @SideEffect Quote quote(Order order) { call("quote"); return new Quote(70L, 1.5); }
         @SideEffect void pay(String whom) { call("pay " + whom); }
         @SideEffect void book(String what) { call("book " + what); }
-        @SideEffect void mail(String subject) { call("mail"); }
+        @SideEffect void mail(Letter letter) { call("mail"); }
         @SideEffect void finish(String summary) { call("finish " + summary); }
         private void call(String what) { world.add(Workflow.effect().workflowId() + " " + what); }
         /*members*/
@@ -99,7 +101,7 @@ record GeneratedCheckout(String source) {
                 "quote = quote(order);",
                 "kept = order;",
                 "book(\"hotel\"); book(\"car\");",
-                "for (int i = 0; i < vendor.rules.Rules.reminders(); i++) mail(\"Hello\");",
+                "for (int i = 0; i < vendor.rules.Rules.reminders(); i++) mail(new Letter(\"Hello\"));",
                 "Workflow.sleep(java.time.Duration.ofMillis(10));",
                 "Workflow.await(() -> stage >= 1);",
                 "Workflow.await(() -> stage >= 2);"));

@@ -59,6 +59,7 @@ enum Refactoring {
       "book(\"hotel\"); book(\"car\");",
       "book(\"car\"); book(\"hotel\");"),
   CHANGE_ARGUMENT(Harm.FLOW, "changed an argument of step mail", "Hello", "Hi"),
+  REMOVE_ARGUMENT_VALUE(Harm.FLOW, "changed an argument of step quote", ", String phone", ""),
   CHANGE_LIBRARY(Harm.FLOW, "diverged", "return 2;", "return 1;"),
   SWAP_PARAMETERS(
       Harm.VALUE, "restore the order", "String payer, String payee", "String payee, String payer"),

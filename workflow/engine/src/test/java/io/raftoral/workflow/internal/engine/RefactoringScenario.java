@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /** A cluster with runs of a {@link GeneratedCheckout}, to which another build is deployed. */
 final class RefactoringScenario {
   static final String INPUT =
-      "['ann','bob',{'cents':500,'speed':'FAST','items':[{'sku':'tea'}],'buyer':{'name':'Ann'},'unused':'x'}]";
+      "['ann','bob',{'cents':500,'speed':'FAST','items':[{'sku':'tea'}],'buyer':{'name':'Ann','phone':'1'},'unused':null}]";
 
   /** What the cluster holds before the deployment: open runs, a queued run or a schedule. */
   enum Stored {
