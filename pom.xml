@@ -7,7 +7,7 @@
 
   <groupId>io.raftoral</groupId>
   <artifactId>raftoral-parent</artifactId>
-  <version>0.11.0-SNAPSHOT</version>
+  <version>0.11.0</version>
   <packaging>pom</packaging>
   <name>Raftoral for Java</name>
   <description>Workflows that survive the machines they run on: Raft, hot shadowing, no database.</description>

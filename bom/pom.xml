@@ -6,7 +6,7 @@
   <!-- No parent, so that importing this BOM manages only Raftoral's own artifacts. -->
   <groupId>io.raftoral</groupId>
   <artifactId>raftoral-bom</artifactId>
-  <version>0.11.0-SNAPSHOT</version>
+  <version>0.11.0</version>
   <packaging>pom</packaging>
   <name>Raftoral :: bom</name>
   <description>Bill of materials that aligns the versions of Raftoral's artifacts.</description>

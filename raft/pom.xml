@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.raftoral</groupId>
     <artifactId>raftoral-parent</artifactId>
-    <version>0.11.0-SNAPSHOT</version>
+    <version>0.11.0</version>
   </parent>
   <artifactId>raftoral-raft</artifactId>
   <name>Raftoral :: raft</name>

@@ -16,7 +16,7 @@
 
   <properties>
     <java.version>25</java.version>
-    <version.raftoral>0.11.0-SNAPSHOT</version.raftoral>
+    <version.raftoral>0.11.0</version.raftoral>
     <version.spring-ai>2.1.1</version.spring-ai>
   </properties>
 

@@ -16,7 +16,7 @@
 
   <properties>
     <java.version>25</java.version>
-    <version.raftoral>0.11.0-SNAPSHOT</version.raftoral>
+    <version.raftoral>0.11.0</version.raftoral>
     <raftoral.root>${project.basedir}/../../..</raftoral.root>
   </properties>
 

@@ -11,7 +11,7 @@
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <version.raftoral>0.11.0-SNAPSHOT</version.raftoral>
+    <version.raftoral>0.11.0</version.raftoral>
   </properties>
 
   <dependencies>

@@ -16,7 +16,7 @@
 
   <properties>
     <java.version>25</java.version>
-    <version.raftoral>0.11.0-SNAPSHOT</version.raftoral>
+    <version.raftoral>0.11.0</version.raftoral>
     <!-- For breakpoints and coverage. Production does not need it. -->
     <raftoral.agent>${settings.localRepository}/io/raftoral/raftoral-client/${version.raftoral}/raftoral-client-${version.raftoral}.jar</raftoral.agent>
     <argLine/>

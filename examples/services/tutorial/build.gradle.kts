@@ -6,10 +6,10 @@ repositories {
 }
 
 dependencies {
-  implementation("io.raftoral:raftoral-workflow:0.11.0-SNAPSHOT")
-  annotationProcessor("io.raftoral:raftoral-workflow:0.11.0-SNAPSHOT") // the determinism lint
+  implementation("io.raftoral:raftoral-workflow:0.11.0")
+  annotationProcessor("io.raftoral:raftoral-workflow:0.11.0") // the determinism lint
   runtimeOnly("org.slf4j:slf4j-simple:2.0.20")
-  testImplementation("io.raftoral:raftoral-simulation:0.11.0-SNAPSHOT")
+  testImplementation("io.raftoral:raftoral-simulation:0.11.0")
   testImplementation("org.junit.jupiter:junit-jupiter:5.14.5")
   testRuntimeOnly("org.junit.platform:junit-platform-launcher")
 }

@@ -7,7 +7,7 @@
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <version.raftoral>0.11.0-SNAPSHOT</version.raftoral>
+    <version.raftoral>0.11.0</version.raftoral>
     <!-- For breakpoints and coverage. Production does not need it. -->
     <raftoral.agent>"-javaagent:${settings.localRepository}/io/raftoral/raftoral-client/${version.raftoral}/raftoral-client-${version.raftoral}.jar"</raftoral.agent>
     <argLine/>

@@ -11,7 +11,7 @@
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <version.raftoral>0.11.0-SNAPSHOT</version.raftoral>
+    <version.raftoral>0.11.0</version.raftoral>
     <raftoral.root>${project.basedir}/../../../..</raftoral.root>
     <version.micrometer>1.18.1</version.micrometer>
     <version.protobuf>3.25.9</version.protobuf>

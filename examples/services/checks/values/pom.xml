@@ -13,7 +13,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <version.lombok>1.18.48</version.lombok>
     <version.protobuf>4.37.1</version.protobuf>
-    <version.raftoral>0.11.0-SNAPSHOT</version.raftoral>
+    <version.raftoral>0.11.0</version.raftoral>
   </properties>
 
   <dependencies>

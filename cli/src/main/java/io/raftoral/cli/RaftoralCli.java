@@ -144,7 +144,7 @@ public final class RaftoralCli {
 
   /** Reads the version from the jar's manifest, or uses a constant if there is none. */
   static final class Version implements CommandLine.IVersionProvider {
-    private static final String UNPACKAGED = "0.11.0-SNAPSHOT";
+    private static final String UNPACKAGED = "0.11.0";
 
     static String number() {
       String packaged = RaftoralCli.class.getPackage().getImplementationVersion();
