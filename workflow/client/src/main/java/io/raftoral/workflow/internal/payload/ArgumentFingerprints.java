@@ -141,6 +141,14 @@ public record ArgumentFingerprints(
     return firstDifference(recorded) >= 0;
   }
 
+  /** Whether the recorded call had these arguments, as far as its node could compare them. */
+  public static boolean repeats(byte[] prints, byte[] recorded) {
+    int[] now = split(prints);
+    int[] before = split(recorded);
+    return now.length == before.length
+        && IntStream.range(0, now.length).allMatch(i -> before[i] == 0 || before[i] == now[i]);
+  }
+
   /** Returns a key that is equal for calls with equal arguments, whichever code made them. */
   public static String key(byte[] prints) {
     return HexFormat.of().formatHex(prints, HEADER_BYTES, prints.length);

@@ -1,5 +1,8 @@
 package io.raftoral.workflow.internal.payload;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonValue;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.InaccessibleObjectException;
 import java.lang.reflect.Modifier;
@@ -9,18 +12,24 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.databind.introspect.AnnotatedField;
 
 /**
- * The fields of a pure data class: a record, a Kotlin data class, a bean with a getter and a setter
- * for each field, or a class with its own {@code equals}. Fields that JSON ignores are left out.
+ * The fields of a pure data class: a record, a Kotlin data class, a bean without hidden fields, or
+ * the visible fields of a class that has {@code equals} or is annotated for Jackson.
  */
 record ValueFields(List<Field> all) {
   private static final ClassValue<Optional<ValueFields>> CACHE =
       new ClassValue<>() {
         @Override
         protected Optional<ValueFields> computeValue(Class<?> type) {
-          return Optional.ofNullable(read(type));
+          try {
+            return Optional.ofNullable(read(type));
+          } catch (InaccessibleObjectException
+              | TypeNotPresentException
+              | LinkageError unreadable) {
+            // A library's class may mention an optional dependency that is absent.
+            return Optional.empty();
+          }
         }
       };
 
@@ -43,29 +52,33 @@ record ValueFields(List<Field> all) {
     if (RoundTripCheck.isPlatform(type)) {
       return null;
     }
-    // Journals have hashes of all fields of a plain class, even of those whose getter is ignored.
-    List<java.lang.reflect.Field> fields = declared(type);
-    boolean hasComponents = type.isRecord() || isDataClass(type);
-    if (isCustomized(type)
-        || !(hasComponents || (type.getSuperclass() == Object.class && isBean(type, fields)))) {
-      BeanFields json = BeanFields.of(type);
-      fields = new ArrayList<>(json.state().stream().map(AnnotatedField::getAnnotated).toList());
-      if (!hasComponents && !isBean(type, fields)) {
-        // A service may have getters too, but only a value has an equals method.
-        if (!overridesEquals(type)) {
-          return null;
-        }
-        fields.removeAll(json.unwritten().stream().map(AnnotatedField::getAnnotated).toList());
+    boolean isCustomized = isCustomized(type);
+    List<java.lang.reflect.Field> fields = new ArrayList<>(declared(type));
+    if (!type.isRecord() && !isDataClass(type)) {
+      for (Class<?> parent = type.getSuperclass();
+          parent != null && !RoundTripCheck.isPlatform(parent);
+          parent = parent.getSuperclass()) {
+        fields.addAll(declared(parent));
+        isCustomized |= isCustomized(parent);
       }
-      if (fields.isEmpty()) {
+      // Other fields may be caches, which differ between nodes.
+      boolean hasOthers =
+          fields.removeIf(field -> !isWritable(type, field) && !isFixed(type, field));
+      boolean isBean =
+          !hasOthers
+              && fields.stream().anyMatch(field -> isWritable(type, field))
+              && Arrays.stream(type.getDeclaredConstructors())
+                  .anyMatch(each -> each.getParameterCount() == 0);
+      if (fields.isEmpty() || !(isBean || isCustomized || declaresValue(type))) {
         return null;
       }
+      fields.removeIf(field -> !isWritable(type, field) && isIgnored(type, field));
     }
-    try {
-      fields.forEach(field -> field.setAccessible(true));
-    } catch (InaccessibleObjectException closed) {
-      return null;
+    // Journals have hashes of all fields of other records and beans, even with an ignored getter.
+    if (isCustomized) {
+      fields.removeIf(field -> isIgnored(type, field));
     }
+    fields.forEach(field -> field.setAccessible(true));
     return new ValueFields(fields.stream().map(Field::new).toList());
   }
 
@@ -74,6 +87,11 @@ record ValueFields(List<Field> all) {
         .filter(field ->
             !Modifier.isStatic(field.getModifiers()) && !Modifier.isTransient(field.getModifiers()))
         .toList();
+  }
+
+  private static boolean isIgnored(Class<?> type, java.lang.reflect.Field field) {
+    return BeanFields.of(type).state().stream()
+        .noneMatch(each -> field.equals(each.getAnnotated()));
   }
 
   /** Whether annotations of the class or its fields may customize serialization. */
@@ -95,23 +113,41 @@ record ValueFields(List<Field> all) {
         && hasMethod(type, "component1", 0);
   }
 
-  private static boolean isBean(Class<?> type, List<java.lang.reflect.Field> fields) {
-    return !fields.isEmpty()
-        && Arrays.stream(type.getDeclaredConstructors())
-            .anyMatch(each -> each.getParameterCount() == 0)
-        && fields.stream()
-            .allMatch(field -> {
-              String name =
-                  Character.toUpperCase(field.getName().charAt(0)) + field.getName().substring(1);
-              return hasMethod(type, "set" + name, 1)
-                  && Stream.of("get", "is").anyMatch(verb -> hasMethod(type, verb + name, 0));
-            });
+  private static boolean isWritable(Class<?> type, java.lang.reflect.Field field) {
+    return (field.getModifiers() & (Modifier.PUBLIC | Modifier.FINAL)) == Modifier.PUBLIC
+        || Stream.of(field.getName(), field.getName().replaceFirst("^is(?=[A-Z])", ""))
+            .map(ValueFields::capitalized)
+            .anyMatch(name -> hasMethod(type, "set" + name, 1) && hasGetter(type, name));
   }
 
-  private static boolean overridesEquals(Class<?> type) {
+  private static boolean isFixed(Class<?> type, java.lang.reflect.Field field) {
+    String name = field.getName();
+    return Modifier.isFinal(field.getModifiers())
+        && !name.equals("hashCode")
+        && (Modifier.isPublic(field.getModifiers())
+            || field.isAnnotationPresent(JsonValue.class)
+            || field.isAnnotationPresent(JsonProperty.class)
+            || hasGetter(type, capitalized(name))
+            || Arrays.stream(type.getDeclaredMethods())
+                .anyMatch(each -> each.getName().equals(name) && each.getParameterCount() == 0));
+  }
+
+  /** A service may have getters too, but has no {@code equals} and is not read from JSON. */
+  private static boolean declaresValue(Class<?> type) {
     return Arrays.stream(type.getMethods())
-        .anyMatch(
-            each -> each.getName().equals("equals") && each.getDeclaringClass() != Object.class);
+            .anyMatch(
+                each -> each.getName().equals("equals") && each.getDeclaringClass() != Object.class)
+        || Stream.of(type.getDeclaredConstructors(), type.getDeclaredMethods())
+            .flatMap(Arrays::stream)
+            .anyMatch(each -> each.isAnnotationPresent(JsonCreator.class));
+  }
+
+  private static String capitalized(String name) {
+    return Character.toUpperCase(name.charAt(0)) + name.substring(1);
+  }
+
+  private static boolean hasGetter(Class<?> type, String name) {
+    return hasMethod(type, "get" + name, 0) || hasMethod(type, "is" + name, 0);
   }
 
   private static boolean hasMethod(Class<?> type, String method, int parameters) {

@@ -2,6 +2,10 @@ package io.raftoral.workflow.internal.payload;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.math.BigDecimal;
@@ -27,15 +31,20 @@ import java.util.UUID;
 import java.util.WeakHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.introspect.BeanPropertyDefinition;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.node.ValueNode;
 
 /**
  * Computes a short hash of the data that JSON would preserve. It is stable across JVMs and, as far
  * as possible, across builds: it ignores class names, and the null, zero and empty values that a
  * new field defaults to.
  *
- * <p>Only strings, numbers, times, enums, JDK collections and {@linkplain ValueFields pure data
- * objects} are hashed. Other objects, such as connections, legitimately differ between nodes, so
- * they count as null inside a value. The order of sets and maps is ignored.
+ * <p>Only strings, numbers, times, enums, collections, JSON trees, protobuf messages and
+ * {@linkplain ValueFields pure data objects} are hashed. Other objects, such as connections,
+ * legitimately differ between nodes, so they count as null inside a value. The order of sets and
+ * maps is ignored.
  *
  * <p>To bound the cost, long strings and lists are hashed only in part.
  */
@@ -144,6 +153,22 @@ final class ValueFingerprint {
         .forEach(name -> edits.add(new Edit(member, name)));
   }
 
+  /** Adds the renames whose annotations are on an accessor or a constructor's parameter. */
+  private static void addPropertyRenames(Set<Edit> edits, ValueFields.Field field, Class<?> type) {
+    String name = field.field().getName();
+    for (BeanPropertyDefinition property : BeanFields.of(type).written()) {
+      if (property.getInternalName().equals(name)) {
+        Stream.concat(
+                Stream.of(property.getName()),
+                BeanProperties.of(type).aliases().entrySet().stream()
+                    .filter(alias -> alias.getValue().equals(property.getName()))
+                    .map(Map.Entry::getKey))
+            .filter(old -> !old.equals(name))
+            .forEach(old -> edits.add(new Edit(field, old)));
+      }
+    }
+  }
+
   private long constant(Enum<?> constant) {
     if (possible != null) {
       for (Field field : constant.getDeclaringClass().getFields()) {
@@ -160,7 +185,7 @@ final class ValueFingerprint {
       long hash = mixed(hash(value));
       int fingerprint = (int) (hash >>> Long.SIZE - BITS);
       return fingerprint == NONE ? 1 : fingerprint;
-    } catch (RuntimeException | StackOverflowError incomparable) {
+    } catch (RuntimeException | StackOverflowError | LinkageError incomparable) {
       // This includes a concurrent modification of a collection.
       return NONE;
     }
@@ -197,13 +222,20 @@ final class ValueFingerprint {
       case Locale locale -> text(locale.toLanguageTag());
       case Currency currency -> text(currency.getCurrencyCode());
       case ZoneId zone -> text(zone.getId());
-      case Date time -> time.getTime();
+      // The subclasses in java.sql depend on the node's time zone.
+      case Date time when time.getClass() == Date.class -> time.getTime();
+      case Message message -> message(message);
+      case EnumValueDescriptor constant -> constant.getNumber();
+      case ByteString bytes -> bytes.isEmpty() ? ABSENT : bytes.hashCode();
+      case ObjectNode node -> unordered(node.properties());
+      case ArrayNode node -> ordered(node, node.size());
+      case ValueNode node -> node.isNull() ? ABSENT : text(node.toString());
       case Optional<?> optional -> optional.isPresent() ? hash(optional.get()) : ABSENT;
       case List<?> list when isPlatform(list) -> ordered(list, list.size());
       case Collection<?> collection when isPlatform(collection) -> unordered(collection);
       case Map<?, ?> map when isPlatform(map) && !(map instanceof WeakHashMap) ->
           unordered(map.entrySet());
-      case Map.Entry<?, ?> entry when unorderedDepth > 0 ->
+      case Map.Entry<?, ?> entry when unorderedDepth > 0 || isPlatform(entry) ->
           mixed(hash(entry.getKey())) * 31 + hash(entry.getValue());
       default -> value.getClass().isArray() ? array(value) : object(value);
     };
@@ -221,7 +253,7 @@ final class ValueFingerprint {
     String type = value.getClass().getName();
     return type.startsWith("java.")
         || type.startsWith("kotlin.collections.")
-        || type.startsWith("com.google.common.collect.");
+        || (type.startsWith("com.google.common.collect.") && type.contains("Immutable"));
   }
 
   private static long text(String text) {
@@ -318,8 +350,29 @@ final class ValueFingerprint {
         if (possible != null) {
           possible.add(new Edit(field, null));
           addRenames(possible, field, field.field());
+          addPropertyRenames(possible, field, value.getClass());
         }
         hash += mixed(fieldHash + name.hashCode());
+      }
+    }
+    depth--;
+    return hash;
+  }
+
+  private long message(Message message) {
+    enter();
+    long hash = ABSENT;
+    for (Map.Entry<FieldDescriptor, Object> each : message.getAllFields().entrySet()) {
+      FieldDescriptor field = each.getKey();
+      if (nameOf(field, field.getName()) != null) {
+        if (possible != null) {
+          possible.add(new Edit(field, null));
+        }
+        long value =
+            each.getValue() instanceof List<?> list
+                ? field.isMapField() ? unordered(list) : ordered(list, list.size())
+                : hash(each.getValue());
+        hash += value == ABSENT ? ABSENT : mixed(value + field.getNumber());
       }
     }
     depth--;

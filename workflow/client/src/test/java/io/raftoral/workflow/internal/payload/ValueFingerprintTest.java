@@ -3,14 +3,19 @@ package io.raftoral.workflow.internal.payload;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonValue;
+import com.google.protobuf.Int64Value;
+import com.google.protobuf.Struct;
+import com.google.protobuf.Value;
 import java.math.BigDecimal;
 import java.nio.file.Path;
+import java.sql.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -38,6 +43,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.node.JsonNodeFactory;
 
 /** Tests which values have a fingerprint, and when fingerprints are equal. */
 class ValueFingerprintTest {
@@ -134,7 +140,7 @@ class ValueFingerprintTest {
       this.cents = cents;
     }
 
-    public long getCents() {
+    long cents() {
       return cents;
     }
 
@@ -152,6 +158,40 @@ class ValueFingerprintTest {
     public int hashCode() {
       return hashed().hash;
     }
+  }
+
+  /** A class with public fields. */
+  public static class Open {
+    public final List<String> tags = new ArrayList<>();
+    public long cents;
+
+    static Open of(long cents) {
+      Open open = new Open();
+      open.cents = cents;
+      return open;
+    }
+  }
+
+  /** An immutable class whose property was renamed. */
+  public static class Created {
+    private final long cents;
+
+    @JsonCreator
+    Created(@JsonProperty("cents") @JsonAlias("amount") long cents) {
+      this.cents = cents;
+    }
+
+    public long getCents() {
+      return cents;
+    }
+  }
+
+  private static Struct struct(long cents, String... keys) {
+    Struct.Builder struct = Struct.newBuilder();
+    for (String key : keys) {
+      struct.putFields(key, Value.newBuilder().setNumberValue((double) cents).build());
+    }
+    return struct.build();
   }
 
   private static Price priced(Price price, long cents) {
@@ -194,6 +234,7 @@ class ValueFingerprintTest {
         List.of(address("Bonn"), address("Bonn")),
         List.of(Set.of(order("a", "1"), order("b", "1")), Set.of(order("b", "1"), order("a", "1"))),
         List.of(1, 1L),
+        List.of(struct(1, "a", "b"), struct(1, "b", "a")),
         List.of(new Traced("a", 1), new Traced("a", 2)),
         List.of(new Stamped("a", 1), new Stamped("a", 2)),
         List.of(List.of("a", new Service()), List.of("a", new Fake())),
@@ -255,6 +296,12 @@ class ValueFingerprintTest {
             Lenient::new,
             Scalar::new,
             Immutable::new,
+            Open::of,
+            Created::new,
+            Int64Value::of,
+            cents -> struct(cents, "price"),
+            cents -> JsonNodeFactory.instance.objectNode().put("cents", cents),
+            cents -> Map.entry("price", cents),
             cents -> priced(new Price(), cents),
             cents -> priced(new SalePrice(), cents),
             cents -> new WithPart(cents, Currency.getInstance("EUR")),
@@ -286,10 +333,9 @@ class ValueFingerprintTest {
   void anAliasHidesARenameButNoOtherPrice() {
     byte[] recorded = ArgumentFingerprints.ofValue(1, new Renamed(1000)).prints();
 
-    assertThat(ArgumentFingerprints.ofValue(2, new Aliased(1000)).isChangedSince(recorded))
-        .isFalse();
-    assertThat(ArgumentFingerprints.ofValue(2, new Aliased(1500)).isChangedSince(recorded))
-        .isTrue();
+    assertThat(List.of(new Aliased(1000), new Created(1000), new Aliased(1500), new Created(1500)))
+        .map(value -> ArgumentFingerprints.ofValue(2, value).isChangedSince(recorded))
+        .containsExactly(false, false, true, true);
   }
 
   static Stream<Object> incomparableValuesHaveNoFingerprint() {
@@ -300,6 +346,7 @@ class ValueFingerprintTest {
         (Runnable) () -> {},
         new Service(),
         new Fake(),
+        Timestamp.valueOf("2027-01-01 00:00:00"),
         Path.of("/tmp/n1"),
         new Node("a", cyclicList),
         // Only some elements would be hashed, depending on the iteration order.

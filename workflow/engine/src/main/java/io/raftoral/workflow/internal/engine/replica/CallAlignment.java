@@ -3,11 +3,11 @@ package io.raftoral.workflow.internal.engine.replica;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.internal.payload.ArgumentFingerprints;
 import io.raftoral.workflow.internal.support.ApplicationFrames;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +30,7 @@ final class CallAlignment {
    * @param displaced recorded arguments that the code did not pass at their position
    * @param unrecorded arguments that the code passed, and that are not recorded at that position
    */
-  private record Mismatches(Set<String> displaced, Set<String> unrecorded) {}
+  private record Mismatches(Queue<byte[]> displaced, Queue<byte[]> unrecorded) {}
 
   private final Map<String, Mismatches> byEffect = new ConcurrentHashMap<>();
 
@@ -40,11 +40,11 @@ final class CallAlignment {
     Mismatches calls =
         byEffect.computeIfAbsent(
             effect,
-            _ -> new Mismatches(ConcurrentHashMap.newKeySet(), ConcurrentHashMap.newKeySet()));
+            _ -> new Mismatches(new ConcurrentLinkedQueue<>(), new ConcurrentLinkedQueue<>()));
     if (calls.displaced.size() >= MAX_COMPARED_CALLS) {
       return null;
     }
-    calls.displaced.add(ArgumentFingerprints.key(recorded));
+    addIfAbsent(calls.displaced, recorded);
     return onUnrecordedCall(effect, actualArguments, position);
   }
 
@@ -55,8 +55,11 @@ final class CallAlignment {
     if (calls == null || calls.unrecorded.size() >= 2 * MAX_COMPARED_CALLS) {
       return null;
     }
-    calls.unrecorded.add(ArgumentFingerprints.key(actualArguments.prints()));
-    if (Collections.disjoint(calls.displaced, calls.unrecorded)) {
+    addIfAbsent(calls.unrecorded, actualArguments.prints());
+    if (calls.displaced.stream()
+        .noneMatch(recorded ->
+            calls.unrecorded.stream()
+                .anyMatch(prints -> ArgumentFingerprints.repeats(prints, recorded)))) {
       return null;
     }
     String line = ApplicationFrames.line();
@@ -77,5 +80,13 @@ final class CallAlignment {
         "another call of effect " + effect,
         line,
         List.of());
+  }
+
+  private static void addIfAbsent(Queue<byte[]> calls, byte[] prints) {
+    if (calls.stream()
+        .noneMatch(
+            each -> ArgumentFingerprints.key(each).equals(ArgumentFingerprints.key(prints)))) {
+      calls.add(prints);
+    }
   }
 }
