@@ -68,6 +68,9 @@ final class LastTurn {
   /** Whether the code has resumed for an event that later messages must not overtake. */
   private boolean keepsOrder;
 
+  /** Whether the code has gone on from a join to a drain loop, which misses the held updates. */
+  private boolean hasPassedUpdates;
+
   /** When the overdue sleep or child that has begun this turn was due. */
   private long overdueMs = RunHead.NEVER;
 
@@ -111,6 +114,7 @@ final class LastTurn {
     if (tracks(branch)) {
       resumedAt = NONE;
       keepsOrder = false;
+      hasPassedUpdates = false;
       if (branch.journal().hasBeenActive()) {
         branch.incarnation().host().releaseMessages();
       }
@@ -143,8 +147,12 @@ final class LastTurn {
     if (tracks(parent)
         && parent.scope().hasHandler(true)
         && run.firstUnclaimed(InboxIndex.Header::update) != null) {
-      resumedAt = NONE;
-      missedAt = NONE;
+      if (endsByDraining(false)) {
+        hasPassedUpdates = true;
+      } else {
+        resumedAt = NONE;
+        missedAt = NONE;
+      }
     }
   }
 
@@ -159,7 +167,7 @@ final class LastTurn {
 
   /** Called when the entry method has returned. A late update could no longer count. */
   void onReturned(Branch main) {
-    if (keepsOrder) {
+    if (keepsOrder || hasPassedUpdates) {
       main.incarnation().updateHold().begin(main.scope());
     }
   }
