@@ -100,7 +100,9 @@ public enum Construct {
       3, child("\"fixed#\"", "Workflow.child(id#, String.class).result()"), "child"),
   CANCELLED_CHILD(
       1, child("Workflow.id() + \":\" + @", "child#.cancel(\"by its parent\")"), "child"),
-  UNAWAITED_CHILD(1, child("Workflow.id() + \":\" + @", ""), "child"),
+  /** The lint refuses a handle that the code never reads. */
+  UNAWAITED_CHILD(
+      1, child("Workflow.id() + \":\" + @", "Objects.requireNonNull(child#)"), "child"),
 
   // Mistakes, which the lint may refuse.
   EFFECT_WRITES_FIELD(1, "writeField(@); readField(@ + \"/read\");"),

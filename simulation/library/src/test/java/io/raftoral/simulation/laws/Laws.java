@@ -31,6 +31,9 @@ final class Laws {
   private static final Set<Event> INVISIBLE_EVENTS =
       Set.of(Event.FAILOVER, Event.COLD_RESTART, Event.SLEEP, Event.DEPLOY, Event.QUERY);
 
+  private static final Set<Event> NEW_OWNER =
+      Set.of(Event.FAILOVER, Event.COLD_RESTART, Event.DEPLOY, Event.KILL_AND_DEPLOY);
+
   private final Program program;
   private final Execution execution;
   private final List<Run> mainRuns;
@@ -464,13 +467,29 @@ final class Laws {
     }
   }
 
-  /** Omits cleanup, and attempts that a failover repeats. */
+  /** Omits cleanup, attempts that a failover repeats, and a saga's steps that were in doubt. */
   private Stream<Call> businessCallsAfter(long timeMs) {
     Map<String, Call> firstExecutions = new LinkedHashMap<>();
     execution.calls.forEach(
         call -> firstExecutions.putIfAbsent(call.key() + "#" + call.attempt(), call));
     return firstExecutions.values().stream()
-        .filter(call -> call.startMs() - DISPATCH_MS > timeMs && !isCleanup(call.tag()));
+        .filter(call -> call.startMs() - DISPATCH_MS > timeMs && !isCleanup(call.tag()))
+        .filter(call -> !(call.tag().contains("saga/0body") && wasInDoubt(call, timeMs)));
+  }
+
+  /**
+   * Whether a step had sent a request by then. A new owner must also assume that of the step that
+   * its branch had reached, which is the one before which no other step has ended since.
+   */
+  private boolean wasInDoubt(Call step, long timeMs) {
+    boolean wasSent =
+        execution.calls.stream()
+            .anyMatch(call -> call.key().equals(step.key()) && call.startMs() - DISPATCH_MS <= timeMs);
+    boolean wasReached =
+        execution.calls.stream()
+            .filter(call -> call.run() == step.run() && follows(step.tag(), call.tag()))
+            .noneMatch(call -> call.startMs() + Ledger.CALL_MS > timeMs);
+    return wasSent || (wasReached && execution.events.stream().anyMatch(NEW_OWNER::contains));
   }
 
   // Law 5
