@@ -1,7 +1,9 @@
 """Tests that need real nodes. PythonWorkerIT starts the nodes, and runs this file."""
 
 import asyncio
+import logging.handlers
 import os
+import queue
 import threading
 import unittest
 from collections.abc import Callable
@@ -16,14 +18,20 @@ client = Client(CONSOLES, TOKEN)
 
 
 class ClusterTest(unittest.TestCase):
-    def call(self, name: str, handler: Callable[[Task], object], decode: Callable[[Any], object] = dict) -> object:
+    def call(
+        self,
+        name: str,
+        handler: Callable[[Task], object],
+        decode: Callable[[Any], object] = dict,
+        timeout_seconds: float = 60,
+    ) -> object:
         worker = Worker(CONSOLES, TOKEN)
         worker.task(name, decode=decode)(handler)
         threading.Thread(target=worker.run).start()
         self.addCleanup(worker.stop)
         client.start("price", name, PRICE, headers={"factor": "3"})
         client.signal(name, "go", True)
-        return client.result(name, 60)
+        return client.result(name, timeout_seconds)
 
     def test_an_async_handler_meets_a_short_heartbeat_timeout_and_keeps_all_digits(self) -> None:
         async def multiply(task: Task) -> object:
@@ -34,9 +42,15 @@ class ClusterTest(unittest.TestCase):
 
         self.assertEqual(self.call("multiply", multiply), {**PRICE, "amount": Decimal("0.30000000000000000003")})
 
-    def test_snake_case_is_rejected(self) -> None:
-        with self.assertRaisesRegex(WorkflowFailed, '"item_id", but Price declares "itemId"'):
-            self.call("snake", lambda task: {"item_id": 1, "amount": 1})
+    def test_snake_case_is_rejected_and_blocks_the_run(self) -> None:
+        messages: queue.Queue[logging.LogRecord] = queue.Queue()
+        handler = logging.handlers.QueueHandler(messages)
+        logging.getLogger("raftoral").addHandler(handler)
+        self.addCleanup(logging.getLogger("raftoral").removeHandler, handler)
+        with self.assertRaises(TimeoutError):
+            self.call("snake", lambda task: {"item_id": 1, "amount": 1}, timeout_seconds=2)
+        message = messages.get(timeout=60).getMessage()
+        self.assertRegex(message, '"item_id", but Price declares "itemId".*blocks its run')
 
     def test_a_failure_keeps_its_type_and_stack(self) -> None:
         def busy(task: Task) -> None:

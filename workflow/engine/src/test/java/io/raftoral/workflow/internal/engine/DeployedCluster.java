@@ -82,8 +82,9 @@ final class DeployedCluster {
 
   /** Sends a request to the node that can execute it, and returns its completed response. */
   CompletableFuture<Answer> send(Request.Command request) {
-    for (int node = 1; node <= 3; node++) {
-      CompletableFuture<Answer> answer = three.engine(node).requests().execute(request);
+    // Like a client, this keeps trying while a run moves to another node.
+    for (int attempt = 0; attempt < 30; attempt++) {
+      CompletableFuture<Answer> answer = three.engine(attempt % 3 + 1).requests().execute(request);
       three.advance(500);
       boolean wrongNode =
           answer.isCompletedExceptionally()

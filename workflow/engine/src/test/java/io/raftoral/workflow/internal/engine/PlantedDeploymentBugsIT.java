@@ -82,7 +82,10 @@ class PlantedDeploymentBugsIT {
 
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-      if (!name.startsWith(PACKAGE)) {
+      // The API must see the same classes as the engine.
+      if (!name.startsWith(PACKAGE)
+          || name.startsWith(PACKAGE + "base.")
+          || name.startsWith(PACKAGE + "spi.")) {
         return super.loadClass(name, resolve);
       }
       synchronized (getClassLoadingLock(name)) {

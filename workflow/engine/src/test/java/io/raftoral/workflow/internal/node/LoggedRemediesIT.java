@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
-import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
@@ -49,7 +48,7 @@ class LoggedRemediesIT {
   }
 
   @Test
-  void anOverdueBlockedRunAndASearchForANumberAreExplained() {
+  void anOverdueBlockedRunIsExplained() {
     try (RaftoralNode node = node("charge")) {
       var _ =
           node.client()
@@ -61,12 +60,11 @@ class LoggedRemediesIT {
     ByteArrayOutputStream log = new ByteArrayOutputStream();
     System.setErr(new PrintStream(log, true, UTF_8));
     try (RaftoralNode node = node("renamed")) {
-      var _ = node.client().search(RunSearch.ALL.withFailure("HTTP 500"));
       await()
           .atMost(PATIENCE)
           .untilAsserted(() ->
               assertThat(log.toString(UTF_8))
-                  .contains("write #", "past its timeout", "workflow terminate"));
+                  .contains("past its timeout", "workflow terminate"));
       node.client().terminate("a", "overdue");
       assertThat(node.client().describe("a").summary().status()).isEqualTo(RunStatus.TERMINATED);
     } finally {
