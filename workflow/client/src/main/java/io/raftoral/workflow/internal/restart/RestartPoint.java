@@ -68,6 +68,7 @@ public final class RestartPoint {
     if (cause == null && journal.timeout > 0) {
       // Otherwise the new run would replay the timeout.
       position = Math.min(position, journal.timeout - 1);
+      moveBeforeSagas(); // That may have dropped a handler's compensation.
     }
     long fork = journal.unjoinedFork;
     if (fork > 0 && fork <= position) {
