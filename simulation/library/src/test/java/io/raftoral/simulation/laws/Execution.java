@@ -67,6 +67,8 @@ final class Execution {
     }
   }
 
+  record Span(long fromMs, long toMs) {}
+
   /** A fact that the code recorded in its journal. */
   record Note(String kind, String tag, String detail) {}
 
@@ -112,6 +114,7 @@ final class Execution {
   long cancelledAtMs = Long.MAX_VALUE;
   long killedAtMs = Long.MAX_VALUE;
   int callsBeforeKill;
+  Span lastInjection = new Span(0, 0);
   String finalQuery = "";
 
   /** Called in {@link Event#KILL_AND_DEPLOY}, while the owner is down. */
@@ -173,7 +176,9 @@ final class Execution {
         if (injection.event != Event.TIMEOUT && injection.event != Event.RESTART) {
           stepper.advanceTo(injection.position);
         }
+        long beganMs = nowMs();
         inject(injection.event);
+        lastInjection = new Span(beganMs, nowMs());
       }
       positions =
           stepper.advanceUntil(

@@ -2,6 +2,7 @@ package io.raftoral.simulation.laws;
 
 import static java.util.stream.Collectors.toSet;
 
+import io.raftoral.simulation.laws.Execution.Event;
 import io.raftoral.simulation.laws.Execution.Run;
 import io.raftoral.simulation.laws.Ledger.Call;
 import java.util.EnumMap;
@@ -62,8 +63,15 @@ final class UpgradeLaws {
     return violations;
   }
 
-  /** Whether every new run that a stored run can observe behaves as it does in the control. */
+  /**
+   * Whether an event after the deployment has met both executions at the same point, and every new
+   * run that a stored run can observe behaves as it does in the control.
+   */
   boolean isComparable() {
+    if (upgrade.events.getLast() != Event.KILL_AND_DEPLOY
+        && !progressAtLastEvent(control).equals(progressAtLastEvent(upgrade))) {
+      return false;
+    }
     for (Run expected : control.runs) {
       for (Run actual : upgrade.runs) {
         if (!stored.contains(expected.number())
@@ -76,6 +84,18 @@ final class UpgradeLaws {
       }
     }
     return true;
+  }
+
+  /** The two deployments announce different things, so their timing can differ. */
+  private static List<Object> progressAtLastEvent(Execution execution) {
+    Execution.Span event = execution.lastInjection;
+    return List.of(
+        execution.acknowledged,
+        execution.calls.stream().filter(call -> call.startMs() <= event.toMs()).count(),
+        execution.runs.stream()
+            .flatMap(run -> run.journal().stream())
+            .filter(entry -> entry.time().toEpochMilli() < event.fromMs())
+            .count());
   }
 
   /** Whether the kill interrupted a call. */
