@@ -84,7 +84,7 @@ class PlantedRecoveryBugsIT {
                 "HoldTest#aHeldRunDoesNotTimeOut",
                 new Change("Runs", "startReplica", "covers"),
                 new Change("RunHost", "spawn", "tryAdmit")))
-        .contains("but was: TIMED_OUT");
+        .contains("a is TIMED_OUT");
   }
 
   @Test

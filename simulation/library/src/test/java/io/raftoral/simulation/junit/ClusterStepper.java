@@ -1,20 +1,14 @@
 package io.raftoral.simulation.junit;
 
-import io.raftoral.raft.driver.StateMachine;
 import io.raftoral.simulation.cluster.ClusterControl;
 import io.raftoral.simulation.cluster.SimBackups;
-import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.internal.client.Deadline;
 import io.raftoral.workflow.internal.engine.cluster.EngineConfig;
 import io.raftoral.workflow.internal.wire.Answer;
-import io.raftoral.workflow.internal.wire.BackupFile;
 import io.raftoral.workflow.internal.wire.Holder;
 import io.raftoral.workflow.internal.wire.Request;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 
@@ -145,34 +139,6 @@ public final class ClusterStepper {
   /** Sends one request. Unlike a client, it can send an update without awaiting the result. */
   public Answer send(Request request) {
     return new SimulatedRequester(cluster).ask(request, Deadline.after(Duration.ofMinutes(1)));
-  }
-
-  /** Writes a backup file, also after the cluster has been closed. */
-  public void backUp(Path file) {
-    StateMachine.SnapshotView view =
-        Objects.requireNonNull(session.control().engine(session.control().active())).backupView();
-    long term = view.metadata().term();
-    byte[] header =
-        BackupFile.header(
-            new Backup(
-                "backup",
-                "simulated",
-                "simulated",
-                "n1",
-                Instant.ofEpochMilli(session.nowMs()),
-                view.metadata().index(),
-                term,
-                term,
-                0));
-    BackupFile.fetch(
-        file,
-        false,
-        request -> {
-          var part = view.read(request.cursor(), 1 << 20);
-          return new Answer.BackupPart(
-              "view", header, part.data(), part.last() ? new byte[0] : part.next());
-        });
-    view.close();
   }
 
   /** Crashes a workflow's owner, and restarts it when another node, if any, has taken over. */

@@ -10,8 +10,26 @@ import java.nio.file.Path;
 
 /** Runs test classes on the jars of a release, in another JVM. */
 public record ReleasedJars(String version) {
-  /** Calls a main method with the argument and the directory, and requires it to succeed. */
-  public void run(Class<?> main, String argument, Path directory)
+  private static final String CLASSES = "released-classes";
+
+  /** Compiles a class that needs the release's internals, so that {@link #run} finds it. */
+  public void compile(Path source, Path directory) throws IOException, InterruptedException {
+    execute(
+        directory,
+        Path.of(System.getProperty("java.home"), "bin", "javac").toString(),
+        "-proc:none",
+        "-cp",
+        classPath(directory),
+        "-d",
+        directory.resolve(CLASSES).toString(),
+        source.toString());
+  }
+
+  /**
+   * Calls the main method of a class in this package with the argument and the directory, and
+   * requires it to succeed.
+   */
+  public void run(String main, String argument, Path directory)
       throws IOException, InterruptedException {
     execute(
         directory,
@@ -21,10 +39,10 @@ public record ReleasedJars(String version) {
         "-XX:TieredStopAtLevel=1",
         "-XX:+UseSerialGC",
         "-cp",
-        jars(directory) + "/*" + File.pathSeparator + System.getProperty("java.class.path"),
+        classPath(directory),
         ReleasedJars.class.getName(),
         version,
-        main.getName(),
+        ReleasedJars.class.getPackageName() + "." + main,
         argument,
         directory.toString());
   }
@@ -35,6 +53,14 @@ public record ReleasedJars(String version) {
     var main = Class.forName(args[1]).getMethod("main", String[].class);
     main.setAccessible(true);
     main.invoke(null, (Object) new String[] {args[2], args[3]});
+  }
+
+  private String classPath(Path directory) throws IOException, InterruptedException {
+    return String.join(
+        File.pathSeparator,
+        jars(directory) + "/*",
+        directory.resolve(CLASSES).toString(),
+        System.getProperty("java.class.path"));
   }
 
   private Path jars(Path directory) throws IOException, InterruptedException {

@@ -242,6 +242,7 @@ record UnhappyPaths(Map<String, Sample> samples, boolean onRelease)
       case NO_WORKER ->
           context
               .task(TaskType.of("task", String.class, String.class), "")
+              .withRetry(RetryPolicy.NONE)
               .withTotalTimeout(timeout)
               .call();
       case OUTCOME_UNKNOWN ->

@@ -31,6 +31,7 @@ import java.util.stream.Stream;
 public enum PlantedOutageBug {
   TIMEOUT_ABANDONS_A_RETRYING_REFUND(
       "SAGA =TIMEOUT REFUND[^]]*DOWN[^]]*PT\\dH",
+      returning(1, "engine.replica.RunDeadline", "collectFacts", "limitsCleanup"),
       returning(0, "engine.replica.Incarnation", "cleanupDelayedUntilMs", "cleanupDelayedUntilMs")),
   TIMEOUT_DISCARDS_A_RESULT(
       "DELAYED_MAIL.*=TIMEOUT", returning(1, "engine.operation.RunCode", "", "wasCutShort")),
@@ -73,9 +74,11 @@ public enum PlantedOutageBug {
           (code, call) -> code.invokeinterface(call.owner().asSymbol(), "get", call.typeSymbol()))),
   POLICY_RETRIES_AN_UNCERTAIN_STEP(
       "AT_MOST_ONCE CHARGE[^]]*LOST_REPLY",
-      returning(1, "engine.operation.RetryRules", "isRetryable", "provesNotExecuted")),
+      returning(1, "engine.operation.RetryRules", "isRetryable", "provesNotExecuted"),
+      returning(0, "engine.operation.EffectAttempt", "execute", "delivery")),
   OPERATOR_RETRIES_AN_UNCERTAIN_STEP(
       "^\\w+..PAY_AT_MOST_ONCE CHARGE[^]]*(LOST_REPLY|LATE) operator=(?!RESTARTS)",
+      returning(0, "engine.request.FailedSteps", "isUnsafe", "getUnsafeFromMs"),
       returning(0, "engine.request.KeyInheritance", "keyOf", "failureKind"),
       returning(0, "engine.operation.EffectAttempt", "execute", "delivery")),
   RETRY_DOES_NOT_WAKE_THE_RUN(
