@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.simulation.laws.Bank.Endpoint;
 import io.raftoral.simulation.laws.Bank.Fault;
 import io.raftoral.simulation.laws.Bank.Incident;
+import io.raftoral.simulation.laws.OutageScenario.Circumstance;
 import io.raftoral.simulation.laws.OutageScenario.Event;
 import io.raftoral.simulation.laws.OutageScenario.Operator;
 import io.raftoral.simulation.laws.OutageScenario.TimedEvent;
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class OutageLawsTest {
   private final Path directory;
   private Topology topology = Topology.ONE_NODE;
+  private Set<Circumstance> circumstances = Set.of();
 
   OutageLawsTest(@TempDir Path directory) {
     this.directory = directory;
@@ -115,6 +117,24 @@ class OutageLawsTest {
         .hasSize(1);
   }
 
+  /** A handler's step between the attempts makes the retry keep the first one. */
+  @ParameterizedTest
+  @EnumSource(names = {"ONE_NODE", "THREE_OWNERS"})
+  void oneConfirmationRetriesAFailedRunWhoseKeyHasExpired(Topology nodes) {
+    topology = nodes;
+    circumstances = Set.of(Circumstance.SLOW_OPERATOR);
+    assertThat(
+            execute(
+                Form.PLAIN,
+                PAY.of(),
+                Operator.RETRIES,
+                new Incident(Endpoint.CHARGE, 0, Fault.LOST_REPLY, Duration.ofMinutes(2)),
+                new TimedEvent(Event.MAIL, 5)))
+        .filteredOn(call -> call.endpoint == Endpoint.CHARGE)
+        .extracting(call -> Duration.ofMillis(call.sentMs).toDays())
+        .containsExactly(0L, 0L, 0L, 1L);
+  }
+
   @Test
   void threeOwnersFinishAPaymentAfterARestore() {
     topology = Topology.THREE_OWNERS;
@@ -138,7 +158,7 @@ class OutageLawsTest {
     Class<?> compiled =
         Builds.compile(List.of(PaymentSource.render(program)), directory).getFirst();
     OutageScenario scenario =
-        new OutageScenario(topology, Set.of(), List.of(incident), List.of(events), operator);
+        new OutageScenario(topology, circumstances, List.of(incident), List.of(events), operator);
     OutageExecution execution =
         new OutageExecution(program, WorkflowType.of(compiled, bank), bank, scenario).run();
     assertThat(execution.violations).as("%s", execution).isEmpty();

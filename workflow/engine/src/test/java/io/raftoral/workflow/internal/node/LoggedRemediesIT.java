@@ -63,8 +63,7 @@ class LoggedRemediesIT {
       await()
           .atMost(PATIENCE)
           .untilAsserted(() ->
-              assertThat(log.toString(UTF_8))
-                  .contains("past its timeout", "workflow terminate"));
+              assertThat(log.toString(UTF_8)).contains("past its timeout", "workflow terminate"));
       node.client().terminate("a", "overdue");
       assertThat(node.client().describe("a").summary().status()).isEqualTo(RunStatus.TERMINATED);
     } finally {

@@ -315,12 +315,17 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
     long earlierMs =
         earlierDoubt == null || earlierDoubt.getSinceMs() == 0 || isConfirmed
             ? RunHead.NEVER
-            : earlierDoubt.getSinceMs();
+            : Math.max(earlierDoubt.getSinceMs(), confirmedMs());
     if (!branch.effects().mayRepeatAttempt() || wasParked) {
       return earlierMs;
     }
     long startMs = context.services().permits().pauses().startMs(context.workflowType(), sinceMs);
     return Math.min(earlierMs, startMs);
+  }
+
+  /** A confirmed retry of a finished run renews the key, also for the attempts that it keeps. */
+  private long confirmedMs() {
+    return inherited != null && inheritsKey() ? inherited.getFirstUsedMs() : 0;
   }
 
   /** Whether the called service may have forgotten a request that it has carried out. */
