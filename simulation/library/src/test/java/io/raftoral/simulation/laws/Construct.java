@@ -101,8 +101,7 @@ public enum Construct {
   CANCELLED_CHILD(
       1, child("Workflow.id() + \":\" + @", "child#.cancel(\"by its parent\")"), "child"),
   /** The lint refuses a handle that the code never reads. */
-  UNAWAITED_CHILD(
-      1, child("Workflow.id() + \":\" + @", "Objects.requireNonNull(child#)"), "child"),
+  UNAWAITED_CHILD(1, child("Workflow.id() + \":\" + @", "Objects.requireNonNull(child#)"), "child"),
 
   // Mistakes, which the lint may refuse.
   EFFECT_WRITES_FIELD(1, "writeField(@); readField(@ + \"/read\");"),

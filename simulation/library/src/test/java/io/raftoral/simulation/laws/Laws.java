@@ -484,7 +484,8 @@ final class Laws {
   private boolean wasInDoubt(Call step, long timeMs) {
     boolean wasSent =
         execution.calls.stream()
-            .anyMatch(call -> call.key().equals(step.key()) && call.startMs() - DISPATCH_MS <= timeMs);
+            .anyMatch(
+                call -> call.key().equals(step.key()) && call.startMs() - DISPATCH_MS <= timeMs);
     boolean wasReached =
         execution.calls.stream()
             .filter(call -> call.run() == step.run() && follows(step.tag(), call.tag()))

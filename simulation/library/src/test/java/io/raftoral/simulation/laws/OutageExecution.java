@@ -60,6 +60,9 @@ final class OutageExecution {
   /** The times at which the operator retried a step of an open run. */
   final List<Long> retriesMs = new ArrayList<>();
 
+  /** Those of the retries whose step had no attempt or time left. */
+  final List<Long> releasesMs = new ArrayList<>();
+
   /** The times at which the operator restarted the main run, or retried it after its end. */
   final List<Long> recoveriesMs = new ArrayList<>();
 
@@ -197,6 +200,9 @@ final class OutageExecution {
       } else {
         retry(id, wait.name());
         (wasRestartedAfterTimeout(run) ? recoveriesMs : retriesMs).add(decidedMs);
+        if (wait.until() == null) {
+          releasesMs.add(decidedMs);
+        }
       }
     } catch (RefusedException refused) {
       // The wait may just have ended. Otherwise the run stays open, which is a violation.

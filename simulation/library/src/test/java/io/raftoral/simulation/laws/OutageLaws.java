@@ -82,8 +82,13 @@ final class OutageLaws {
         OutageRule.REJECTED_STEP_GETS_A_NEW_KEY,
         call);
     if (call.item.endsWith("total_timeout") && call.endpoint == Endpoint.CHARGE) {
+      // An action with an undo waits for an operator after that time, whose retry starts it again.
+      long startMs =
+          execution.releasesMs.stream()
+              .filter(ms -> ms <= call.sentMs)
+              .reduce(attempts.getFirst().sentMs, Math::max);
       require(
-          call.sentMs - attempts.getFirst().sentMs < PaymentSource.TOTAL_TIMEOUT_MS + RACE_MS,
+          call.sentMs - startMs < PaymentSource.TOTAL_TIMEOUT_MS + RACE_MS,
           OutageRule.NO_ATTEMPT_STARTS_AFTER_THE_TOTAL_TIMEOUT,
           call);
     }

@@ -402,9 +402,14 @@ final class SurplusLaws {
                 && has("ended", pay)
                 && stops(pay).stream()
                     .anyMatch(stop -> stop.moment.surelyPrecedes(note("ended", pay)));
+    // A handler's step can keep the stopped code from resuming.
+    long stoppedMs =
+        wasStopped
+            ? stops(pay).stream().mapToLong(stop -> stop.moment.fromMs).reduce(endedMs, Math::min)
+                - RACE_MS
+            : endedMs;
     boolean wasInterrupted =
-        pay.has(Option.INTERRUPTIBLE)
-            && calls(pay).anyMatch(call -> call.dueMs() + (wasStopped ? RACE_MS : 0) > endedMs);
+        pay.has(Option.INTERRUPTIBLE) && calls(pay).anyMatch(call -> call.dueMs() > stoppedMs);
     // A task that was handed to a worker may have begun.
     boolean wasWithdrawn =
         pay.has(Option.ON_WORKER) && beganMs + RACE_MS >= endedMs && calls(pay).findAny().isEmpty();
