@@ -118,13 +118,22 @@ public record ArgumentFingerprints(
         || Arrays.equals(recorded, 0, HEADER_BYTES, prints, 0, HEADER_BYTES)) {
       return false;
     }
+    return !Arrays.equals(
+            Arrays.stream(split(recorded)).sorted().toArray(),
+            Arrays.stream(split(prints)).sorted().toArray())
+        && differsInValueFrom(recorded);
+  }
+
+  /** Like {@link #differsFrom}, but added fields and annotated renames do not count. */
+  public boolean differsInValueFrom(byte[] recorded) {
+    if (!differsFrom(recorded)) {
+      return false;
+    }
     int[] before = split(recorded);
     int[] now = split(prints);
-    return !Arrays.equals(
-            Arrays.stream(before).sorted().toArray(), Arrays.stream(now).sorted().toArray())
-        && IntStream.range(0, now.length)
-            .filter(i -> before[i] != now[i] && before[i] != 0 && now[i] != 0)
-            .anyMatch(i -> !ValueFingerprint.matchesBeforeEdits(values.get(i), before[i]));
+    return IntStream.range(0, now.length)
+        .filter(i -> before[i] != now[i] && before[i] != 0 && now[i] != 0)
+        .anyMatch(i -> !ValueFingerprint.matchesBeforeEdits(values.get(i), before[i]));
   }
 
   private static int[] split(byte[] prints) {

@@ -10,14 +10,19 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fields of a pure data class: a record, a Kotlin data class, a bean without hidden fields, or
- * the visible fields of a class that has {@code equals} or is annotated for Jackson.
+ * The fields of a pure data class: a record, a Kotlin data class, a bean, or the visible fields of
+ * a class that has {@code equals} or is annotated for Jackson.
  */
 record ValueFields(List<Field> all) {
+  /** A hidden field of another type marks a service. Primitives count as {@code java.lang}. */
+  private static final Set<String> DATA_PACKAGES =
+      Set.of("java.lang", "java.math", "java.time", "java.util");
+
   private static final ClassValue<Optional<ValueFields>> CACHE =
       new ClassValue<>() {
         @Override
@@ -62,10 +67,14 @@ record ValueFields(List<Field> all) {
         isCustomized |= isCustomized(parent);
       }
       // Other fields may be caches, which differ between nodes.
-      boolean hasOthers =
-          fields.removeIf(field -> !isWritable(type, field) && !isFixed(type, field));
+      List<java.lang.reflect.Field> hidden =
+          fields.stream()
+              .filter(field -> !isWritable(type, field) && !isFixed(type, field))
+              .toList();
+      fields.removeAll(hidden);
       boolean isBean =
-          !hasOthers
+          hidden.stream()
+                  .allMatch(field -> DATA_PACKAGES.contains(field.getType().getPackageName()))
               && fields.stream().anyMatch(field -> isWritable(type, field))
               && Arrays.stream(type.getDeclaredConstructors())
                   .anyMatch(each -> each.getParameterCount() == 0);

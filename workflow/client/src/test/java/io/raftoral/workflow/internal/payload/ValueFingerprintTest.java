@@ -75,6 +75,16 @@ class ValueFingerprintTest {
     }
   }
 
+  /** {@link Address} after a deployment has added a cache. */
+  public static class CachingAddress extends Address {
+    private @Nullable String label;
+
+    String label() {
+      label = label == null ? "in " + getCity() : label;
+      return label;
+    }
+  }
+
   /** A service that counts calls of its getter. */
   public static class Service {
     private final AtomicInteger calls = new AtomicInteger();
@@ -86,7 +96,7 @@ class ValueFingerprintTest {
 
   /** A service with visible state that is no value. */
   public static class Fake {
-    private final List<String> calls = new ArrayList<>();
+    private final AtomicInteger calls = new AtomicInteger();
     private String host = "";
 
     public String getHost() {
@@ -94,7 +104,7 @@ class ValueFingerprintTest {
     }
 
     public void setHost(String host) {
-      calls.add(host);
+      calls.incrementAndGet();
       this.host = host;
     }
   }
@@ -205,6 +215,13 @@ class ValueFingerprintTest {
     return address;
   }
 
+  private static Address cached(String city) {
+    CachingAddress address = new CachingAddress();
+    address.setCity(city);
+    var _ = address.label();
+    return address;
+  }
+
   private static Order order(String id, String amount, String... items) {
     return new Order(id, new Money(new BigDecimal(amount), TimeUnit.DAYS), List.of(items));
   }
@@ -234,6 +251,7 @@ class ValueFingerprintTest {
         List.of(address("Bonn"), address("Bonn")),
         List.of(Set.of(order("a", "1"), order("b", "1")), Set.of(order("b", "1"), order("a", "1"))),
         List.of(1, 1L),
+        List.of(new WithPart(1, address("Bonn")), new WithPart(1, cached("Bonn"))),
         List.of(struct(1, "a", "b"), struct(1, "b", "a")),
         List.of(new Traced("a", 1), new Traced("a", 2)),
         List.of(new Stamped("a", 1), new Stamped("a", 2)),

@@ -4,6 +4,7 @@ import static io.raftoral.workflow.internal.engine.RacingCluster.type;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.HistoryEntry;
@@ -283,10 +284,10 @@ class FailedStepRetryTest {
     assertRetryBooks("reserve", "charge", "ship");
   }
 
-  private WorkflowType<?, ?> calling(String name, int cents) {
+  private WorkflowType<?, ?> calling(String name, Object argument) {
     return type((context, _) ->
         ((ArgumentFingerprints.Recorder<String>) cluster.step(context, name))
-            .withArguments(code -> ArgumentFingerprints.ofValue(code, cents))
+            .withArguments(code -> ArgumentFingerprints.ofValue(code, argument))
             .call());
   }
 
@@ -303,6 +304,18 @@ class FailedStepRetryTest {
           .asString()
           .contains(cluster.calls.getFirst().operationKey());
     }
+  }
+
+  record Charge(long amount) {}
+
+  record EditedCharge(@JsonAlias("amount") long cents, String currency) {}
+
+  @Test
+  void aRenamedOrAddedPropertyKeepsTheKey() {
+    cluster.run(calling("charge", new Charge(5)));
+    cluster.racing.deployed.deploy(calling("charge", new EditedCharge(5, "EUR")));
+    assertRetryBooks("charge");
+    assertThat(cluster.warnings()).isEmpty();
   }
 
   @Test

@@ -246,7 +246,7 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
   /** Whether the call retries a step of an earlier run, under that step's key. */
   @Override
   public boolean inheritsKey() {
-    return inherited != null && InheritedKeys.matches(inherited, options);
+    return inherited != null && InheritedKeys.matches(inherited, options, context);
   }
 
   /** The snapshot of the variables for a body that runs on a separate thread. */

@@ -280,7 +280,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
     }
     RetryPolicy policy = retry;
     boolean waits = thenWait;
-    // Older releases rejected a task without a policy, so no stored run depends on its absence.
+    // Older releases threw for a task without a policy. Stored runs get the default too, because
+    // code that has dropped its policy is likelier than code that caught that exception.
     boolean hasDefaultRetry =
         policy == null && (hasDefaults || isTaskOrJob) && delivery == Delivery.AT_LEAST_ONCE;
     boolean delaysUpdate = hasDefaultRetry && !thenWait && context.branch().scope().delaysUpdate();

@@ -97,10 +97,13 @@ final class InheritedKeys {
   }
 
   /** Whether a call has the name and the arguments of the one that used the key. */
-  static boolean matches(InheritedKey key, EffectOptions<?> call) {
+  static boolean matches(InheritedKey key, EffectOptions<?> call, RunContext run) {
     ArgumentFingerprints arguments = call.argumentFingerprints();
+    byte[] recorded = HexFormat.of().parseHex(key.getArguments());
     return key.getEffect().equals(call.name())
         && (arguments == null
-            || !arguments.differsFrom(HexFormat.of().parseHex(key.getArguments())));
+            || !(run.has(RecordedRule.CHANGED_VALUES_BLOCK)
+                ? arguments.differsInValueFrom(recorded)
+                : arguments.differsFrom(recorded)));
   }
 }
