@@ -490,7 +490,26 @@ final class Laws {
         execution.calls.stream()
             .filter(call -> call.run() == step.run() && follows(step.tag(), call.tag()))
             .noneMatch(call -> call.startMs() + Ledger.CALL_MS > timeMs);
-    return wasSent || (wasReached && execution.events.stream().anyMatch(NEW_OWNER::contains));
+    boolean hasWaitedSince =
+        !step.tag().contains("branch/")
+            && execution.runs.stream()
+                .filter(run -> run.number() == step.run())
+                .flatMap(run -> run.journal().stream())
+                .filter(entry -> entry.kind().equals("timer-fired"))
+                .mapToLong(entry -> entry.time().toEpochMilli())
+                .anyMatch(ms -> ms - DISPATCH_MS > timeMs && ms <= firstStartMs(step));
+    return wasSent
+        || (wasReached
+            && !hasWaitedSince
+            && execution.events.stream().anyMatch(NEW_OWNER::contains));
+  }
+
+  private long firstStartMs(Call step) {
+    return execution.calls.stream()
+        .filter(call -> call.key().equals(step.key()))
+        .mapToLong(Call::startMs)
+        .min()
+        .orElseThrow();
   }
 
   // Law 5

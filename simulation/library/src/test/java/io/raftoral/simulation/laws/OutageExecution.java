@@ -29,6 +29,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -60,8 +61,8 @@ final class OutageExecution {
   /** The times at which the operator retried a step of an open run. */
   final List<Long> retriesMs = new ArrayList<>();
 
-  /** Those of the retries whose step had no attempt or time left. */
-  final List<Long> releasesMs = new ArrayList<>();
+  /** The retries of a step with a total timeout that had no attempt or time left, by workflow. */
+  final Map<String, List<Long>> releasesMs = new HashMap<>();
 
   /** The times at which the operator restarted the main run, or retried it after its end. */
   final List<Long> recoveriesMs = new ArrayList<>();
@@ -200,8 +201,8 @@ final class OutageExecution {
       } else {
         retry(id, wait.name());
         (wasRestartedAfterTimeout(run) ? recoveriesMs : retriesMs).add(decidedMs);
-        if (wait.until() == null) {
-          releasesMs.add(decidedMs);
+        if (wait.until() == null && wait.name().equals("chargeInTime")) {
+          releasesMs.computeIfAbsent(id, _ -> new ArrayList<>()).add(decidedMs);
         }
       }
     } catch (RefusedException refused) {

@@ -84,8 +84,9 @@ final class OutageLaws {
     if (call.item.endsWith("total_timeout") && call.endpoint == Endpoint.CHARGE) {
       // An action with an undo waits for an operator after that time, whose retry starts it again.
       long startMs =
-          execution.releasesMs.stream()
-              .filter(ms -> ms <= call.sentMs)
+          execution.releasesMs.getOrDefault(call.effect.workflowId(), List.of()).stream()
+              .filter(ms ->
+                  ms <= call.sentMs && PaymentSource.hasUndo(execution.program.form(), call.item))
               .reduce(attempts.getFirst().sentMs, Math::max);
       require(
           call.sentMs - startMs < PaymentSource.TOTAL_TIMEOUT_MS + RACE_MS,

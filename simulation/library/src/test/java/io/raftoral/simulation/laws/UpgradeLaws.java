@@ -90,7 +90,10 @@ final class UpgradeLaws {
   private static List<Object> progressAtLastEvent(Execution execution) {
     Execution.Span event = execution.lastInjection;
     return List.of(
-        execution.acknowledged,
+        execution.runs.stream()
+            .filter(run -> run.status().ended() && !run.journal().isEmpty())
+            .filter(run -> run.journal().getLast().time().toEpochMilli() <= event.toMs())
+            .count(),
         execution.calls.stream().filter(call -> call.startMs() <= event.toMs()).count(),
         execution.runs.stream()
             .flatMap(run -> run.journal().stream())

@@ -25,5 +25,6 @@ class UpgradeSearchIT {
         });
     System.out.println(search);
     assertThat(failures).isEmpty();
+    assertThat(search.comparedUpgrades).as("%s", search).isGreaterThan(search.upgrades * 3 / 4);
   }
 }
