@@ -48,7 +48,7 @@ final class UpgradeLaws {
     require(control.error == null, Law.NO_RUN_BLOCKS, "without the upgrade: " + control.error);
     require(upgrade.error == null, Law.NO_RUN_BLOCKS, String.valueOf(upgrade.error));
     checkKeys(upgrade.calls);
-    if (control.error != null || upgrade.error != null) {
+    if (control.error != null || upgrade.error != null || isRaced()) {
       return violations;
     }
     List<String> resumed = resumedSteps(upgrade);
@@ -63,13 +63,15 @@ final class UpgradeLaws {
     return violations;
   }
 
-  /**
-   * Whether an event after the deployment has met both executions at the same point, and every new
-   * run that a stored run can observe behaves as it does in the control.
-   */
+  /** Whether an event after the deployment has met the two executions at different points. */
+  private boolean isRaced() {
+    return upgrade.events.getLast() != Event.KILL_AND_DEPLOY
+        && !progressAtLastEvent(control).equals(progressAtLastEvent(upgrade));
+  }
+
+  /** Whether every new run that a stored run can observe behaves as it does in the control. */
   boolean isComparable() {
-    if (upgrade.events.getLast() != Event.KILL_AND_DEPLOY
-        && !progressAtLastEvent(control).equals(progressAtLastEvent(upgrade))) {
+    if (isRaced()) {
       return false;
     }
     for (Run expected : control.runs) {
