@@ -81,6 +81,8 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
   /** The key of the failed step in whose place this call is made; null if there is none. */
   private final @Nullable InheritedKey inherited;
 
+  private final boolean inheritsKey;
+
   /** Whether an earlier attempt may have taken effect. Set before the attempt is performed. */
   boolean followsDoubt;
 
@@ -158,6 +160,11 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
         previous == null
             ? context.inheritedKeys().take(branch, position, options.name())
             : previous.inherited;
+    // Decided once, because the arguments may be mutated later.
+    inheritsKey =
+        previous != null
+            ? previous.inheritsKey
+            : inherited != null && InheritedKeys.matches(inherited, options, context);
     sinceMs = branch.journal().operationStartMs();
     doubtedSinceMs =
         previous != null
@@ -246,7 +253,7 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
   /** Whether the call retries a step of an earlier run, under that step's key. */
   @Override
   public boolean inheritsKey() {
-    return inherited != null && InheritedKeys.matches(inherited, options, context);
+    return inheritsKey;
   }
 
   /** The snapshot of the variables for a body that runs on a separate thread. */
@@ -572,6 +579,7 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
       branch
           .journal()
           .annotateNext(EntryNotes.newBuilder().setInheritedKey(operationKey()).build());
+      warnIfArgumentsWereEdited();
     } else {
       warnIfKeyIsLost();
     }
@@ -634,6 +642,21 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
           "step "
               + options.name()
               + " ran again more than 24 hours after an attempt that may have succeeded, so its service may have forgotten the operation key; check that it did not take effect twice");
+    }
+  }
+
+  /** A hash does not tell an added property from one that was null, zero or empty. */
+  private void warnIfArgumentsWereEdited() {
+    if (inherited != null
+        && !options.leavesNothing()
+        && InheritedKeys.differs(inherited, options)) {
+      context.warn(
+          RunWarning.OUTCOME_UNKNOWN,
+          "the retry of step "
+              + options.name()
+              + " keeps key "
+              + inherited.getKey()
+              + ", although its arguments have new or renamed properties; its service may return the result of the earlier request");
     }
   }
 

@@ -99,11 +99,15 @@ final class InheritedKeys {
   /** Whether a call has the name and the arguments of the one that used the key. */
   static boolean matches(InheritedKey key, EffectOptions<?> call, RunContext run) {
     ArgumentFingerprints arguments = call.argumentFingerprints();
-    byte[] recorded = HexFormat.of().parseHex(key.getArguments());
     return key.getEffect().equals(call.name())
-        && (arguments == null
-            || !(run.has(RecordedRule.CHANGED_VALUES_BLOCK)
-                ? arguments.differsInValueFrom(recorded)
-                : arguments.differsFrom(recorded)));
+        && (arguments != null && run.has(RecordedRule.CHANGED_VALUES_BLOCK)
+            ? !arguments.differsInValueFrom(HexFormat.of().parseHex(key.getArguments()))
+            : !differs(key, call));
+  }
+
+  /** Whether the arguments differ at all, even by an added or renamed property. */
+  static boolean differs(InheritedKey key, EffectOptions<?> call) {
+    ArgumentFingerprints arguments = call.argumentFingerprints();
+    return arguments != null && arguments.differsFrom(HexFormat.of().parseHex(key.getArguments()));
   }
 }
