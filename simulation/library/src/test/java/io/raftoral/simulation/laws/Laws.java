@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 /** Checks one execution against every {@link Rule}. */
 final class Laws {
   /** A call that was dispatched before a cancellation committed may start this much later. */
-  private static final long DISPATCH_MS = 2;
+  static final long DISPATCH_MS = 2;
 
   private static final Set<Event> INVISIBLE_EVENTS =
       Set.of(Event.FAILOVER, Event.COLD_RESTART, Event.SLEEP, Event.DEPLOY, Event.QUERY);

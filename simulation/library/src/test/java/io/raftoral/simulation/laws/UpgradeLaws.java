@@ -48,12 +48,15 @@ final class UpgradeLaws {
     require(control.error == null, Law.NO_RUN_BLOCKS, "without the upgrade: " + control.error);
     require(upgrade.error == null, Law.NO_RUN_BLOCKS, String.valueOf(upgrade.error));
     checkKeys(upgrade.calls);
-    if (control.error != null || upgrade.error != null || isRaced()) {
+    if (control.error != null || upgrade.error != null) {
       return violations;
     }
     List<String> resumed = resumedSteps(upgrade);
     for (String step : resumedSteps(control)) {
-      require(resumed.contains(step), Law.NO_STEP_IN_FLIGHT_IS_SKIPPED, step);
+      require(
+          resumed.contains(step) || racedWithCancellation(step),
+          Law.NO_STEP_IN_FLIGHT_IS_SKIPPED,
+          step);
     }
     if (isComparable()) {
       checkKeys(Stream.concat(storedCalls(control), storedCalls(upgrade)).toList());
@@ -61,6 +64,14 @@ final class UpgradeLaws {
       requireEqual(storedLedger(control), storedLedger(upgrade), Law.LEDGER_IS_UNCHANGED);
     }
     return violations;
+  }
+
+  /** Whether the control has resumed a step only in the instant in which it was cancelled. */
+  private boolean racedWithCancellation(String step) {
+    return isRaced()
+        && callsAfterKill(control)
+            .filter(call -> step(call).equals(step))
+            .allMatch(call -> Math.abs(call.startMs() - control.cancelledAtMs) <= Laws.DISPATCH_MS);
   }
 
   /** Whether an event after the deployment has met the two executions at different points. */
