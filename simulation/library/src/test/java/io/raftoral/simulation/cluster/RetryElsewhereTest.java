@@ -119,6 +119,8 @@ class RetryElsewhereTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void rebalancingReturnsNoRetry(long seed) {
+    // A retry may stay on a node that stalls, which another test covers.
+    applyStalls = false;
     runsOn = WorkflowType.SOME_NODES;
     start(seed).place(ORDERS);
 
