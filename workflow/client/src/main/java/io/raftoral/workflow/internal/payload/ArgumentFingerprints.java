@@ -124,18 +124,14 @@ public record ArgumentFingerprints(
         && differsInValueFrom(recorded);
   }
 
-  /**
-   * Like {@link #differsFrom}, but the added fields and annotated renames of other code do not
-   * count.
-   */
+  /** Like {@link #differsFrom}, but added fields and annotated renames do not count. */
   public boolean differsInValueFrom(byte[] recorded) {
     if (!differsFrom(recorded)) {
       return false;
     }
     int[] before = split(recorded);
     int[] now = split(prints);
-    return Arrays.equals(recorded, 0, HEADER_BYTES, prints, 0, HEADER_BYTES)
-        || IntStream.range(0, now.length)
+    return IntStream.range(0, now.length)
             .filter(i -> before[i] != now[i] && before[i] != 0 && now[i] != 0)
             .anyMatch(i -> !ValueFingerprint.matchesBeforeEdits(values.get(i), before[i]));
   }

@@ -284,10 +284,10 @@ class FailedStepRetryTest {
     assertRetryBooks("reserve", "charge", "ship");
   }
 
-  private WorkflowType<?, ?> calling(String name, int cents) {
+  private WorkflowType<?, ?> calling(String name, Object argument) {
     return type((context, _) ->
         ((ArgumentFingerprints.Recorder<String>) cluster.step(context, name))
-            .withArguments(code -> ArgumentFingerprints.ofValue(code, cents))
+            .withArguments(code -> ArgumentFingerprints.ofValue(code, argument))
             .call());
   }
 
@@ -310,27 +310,12 @@ class FailedStepRetryTest {
 
   record EditedCharge(@JsonAlias("amount") long cents, String currency) {}
 
-  private WorkflowType<?, ?> charging(int code, Object argument) {
-    return type((context, _) ->
-        ((ArgumentFingerprints.Recorder<String>) cluster.step(context, "charge"))
-            .withArguments(_ -> ArgumentFingerprints.ofValue(code, argument))
-            .call());
-  }
-
   @Test
   void aRenamedOrAddedPropertyKeepsTheKey() {
-    cluster.run(charging(1, new Charge(5)));
-    cluster.racing.deployed.deploy(charging(2, new EditedCharge(5, "EUR")));
+    cluster.run(calling("charge", new Charge(5)));
+    cluster.racing.deployed.deploy(calling("charge", new EditedCharge(5, "EUR")));
     assertRetryBooks("charge");
     assertThat(cluster.warnings()).singleElement().asString().contains("keeps key");
-  }
-
-  @Test
-  void aValueThatTheSameCodeFillsInGetsANewKey() {
-    cluster.run(charging(1, new EditedCharge(5, "")));
-    cluster.racing.deployed.deploy(charging(1, new EditedCharge(5, "EUR")));
-    assertRetryBooks("charge", "charge");
-    assertThat(cluster.warnings()).singleElement().asString().contains("a new operation key");
   }
 
   @Test

@@ -656,7 +656,7 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
               + options.name()
               + " keeps key "
               + inherited.getKey()
-              + ", although its arguments have new or renamed properties; its service may return the result of the earlier request");
+              + ", although its arguments have new, renamed or previously empty properties; its service may return the result of the earlier request");
     }
   }
 
