@@ -132,8 +132,8 @@ public record ArgumentFingerprints(
     int[] before = split(recorded);
     int[] now = split(prints);
     return IntStream.range(0, now.length)
-            .filter(i -> before[i] != now[i] && before[i] != 0 && now[i] != 0)
-            .anyMatch(i -> !ValueFingerprint.matchesBeforeEdits(values.get(i), before[i]));
+        .filter(i -> before[i] != now[i] && before[i] != 0 && now[i] != 0)
+        .anyMatch(i -> !ValueFingerprint.matchesBeforeEdits(values.get(i), before[i]));
   }
 
   private static int[] split(byte[] prints) {

@@ -97,7 +97,7 @@ final class InheritedKeys {
   }
 
   /** Whether a call has the name and the arguments of the one that used the key. */
-  static boolean matches(InheritedKey key, EffectOptions<?> call, RunContext run) {
+  static boolean matches(InheritedKey key, EffectOptions<?> call, RunEnvironment run) {
     ArgumentFingerprints arguments = call.argumentFingerprints();
     return key.getEffect().equals(call.name())
         && (arguments != null && run.has(RecordedRule.CHANGED_VALUES_BLOCK)
