@@ -168,7 +168,7 @@ final class SetterlessProperties extends DelegatingDeserializer {
       skipped.forEach((property, json) -> {
         try {
           if (property.hasField() == hasField && !returns(bean, property, json, context)) {
-            restore(bean, constructor, property, json, context);
+            restore(bean, constructor, knownArguments(others.keySet()), property, json, context);
           }
         } catch (JacksonException failed) {
           throw failed.prependPath(bean, property.getName());
@@ -230,6 +230,7 @@ final class SetterlessProperties extends DelegatingDeserializer {
   private void restore(
       Object bean,
       Supplier<Object> constructor,
+      int arguments,
       BeanPropertyDefinition property,
       String json,
       DeserializationContext context) {
@@ -258,7 +259,6 @@ final class SetterlessProperties extends DelegatingDeserializer {
         continue;
       }
       Object initial = field.getAnnotated().trySetAccessible() ? field.getValue(bean) : value;
-      int arguments = creatorArguments(context);
       boolean overrides = ComputedFields.overrides(value, initial, arguments > 0);
       Runnable undo = store(bean, property, field, value, context);
       if (isCertain || returnsInAnyOrder(bean, property, json, context)) {
@@ -273,14 +273,20 @@ final class SetterlessProperties extends DelegatingDeserializer {
     }
   }
 
-  /** A builder can pass any number. */
-  private int creatorArguments(DeserializationContext context) {
+  /**
+   * Counts the creator's arguments that the JSON has or that the class would write. Any other one
+   * gets a default, which need not be the sender's value. A builder can pass any number.
+   */
+  private int knownArguments(Set<String> passed) {
     if (!(_delegatee instanceof BeanDeserializer bean)) {
       return Integer.MAX_VALUE;
     }
-    return bean.getValueInstantiator().canCreateFromObjectWith()
-        ? bean.getValueInstantiator().getFromObjectArguments(context.getConfig()).length
-        : 0;
+    Set<String> known = new HashSet<>(passed);
+    fields.written().forEach(each -> known.add(each.getName()));
+    Set<String> arguments = new HashSet<>();
+    bean.creatorProperties().forEachRemaining(each -> arguments.add(each.getName()));
+    arguments.retainAll(known);
+    return arguments.size();
   }
 
   /** Reads a value as Jackson would for a setter, with the annotations of the property. */

@@ -106,6 +106,32 @@ class ComputedFieldsTest {
     }
   }
 
+  /** As Lombok's {@code @Value} generates it: the parameter and the property differ in name. */
+  static final class Account {
+    private final boolean isActive;
+    public final int seats;
+    public final int fee;
+
+    Account(boolean isActive, int seats) {
+      this.isActive = isActive;
+      this.seats = seats;
+      fee = isActive ? seats * 500 : 0;
+    }
+
+    public boolean isActive() {
+      return isActive;
+    }
+  }
+
+  static final class Invoice {
+    public final int total;
+
+    @JsonCreator
+    Invoice(@JsonProperty("quantity") int quantity) {
+      total = quantity * 500;
+    }
+  }
+
   record Cart(List<Line> lines) {}
 
   static String logOf(Runnable code) {
@@ -168,6 +194,25 @@ class ComputedFieldsTest {
           .usingRecursiveComparison()
           .isEqualTo(value);
     }
+  }
+
+  @Test
+  void aFieldIsNotComputedFromAnArgumentThatTheJsonCannotHave() {
+    for (Object value : List.of(new Account(true, 2), new Account(false, 2), new Invoice(3))) {
+      byte[] json = PAYLOADS.encode("it", value.getClass(), value);
+      IncomingJson.check("it", value.getClass(), json);
+      assertThat(PAYLOADS.decode("it", value.getClass(), json))
+          .usingRecursiveComparison()
+          .isEqualTo(value);
+    }
+  }
+
+  @Test
+  void aContradictionIsRefusedIfEachArgumentIsPassedOrWouldBeWritten() {
+    Map.of(Invoice.class, "{'quantity':3,'total':1}", Line.class, "{'total':1}")
+        .forEach((type, text) ->
+            assertThatThrownBy(() -> IncomingJson.check("it", type, json(text)))
+                .hasMessageContaining("computes for field \"total\""));
   }
 
   @Test
