@@ -140,6 +140,8 @@ final class Values {
         "list", Arrays.asList(new BigDecimal("0.10"), 0.1, "x", null, List.of(), Map.of()));
     anything.put("date", LocalDate.EPOCH);
     anything.put("set", new LinkedHashSet<>(List.of("y", "x")));
+    Map<String, Integer> unsorted = new LinkedHashMap<>();
+    List.of("b", "a", "ä", "Z").forEach(key -> unsorted.put(key, unsorted.size() + 1));
     return List.of(
         value(
             "text",
@@ -266,10 +268,7 @@ final class Values {
             "records in a set",
             new TypeRef<Set<Point>>() {},
             new LinkedHashSet<>(List.of(new Point(2, 1), new Point(1, 2)))),
-        value(
-            "map",
-            new TypeRef<Map<String, Integer>>() {},
-            new LinkedHashMap<>(Map.of("b", 1, "a", 2, "ä", 3, "Z", 4))),
+        value("map", new TypeRef<Map<String, Integer>>() {}, unsorted),
         value("map by number", new TypeRef<Map<Long, String>>() {}, Map.of(10L, "ten", 9L, "nine")),
         value(
             "map by date",
