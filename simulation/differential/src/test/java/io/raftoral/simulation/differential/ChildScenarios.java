@@ -18,6 +18,8 @@ import java.util.List;
 final class ChildScenarios {
   private static final Flow.Program RESERVATION =
       (f, _) -> f.saga(() -> f.call("release"), () -> f.after(9, f.call("reserve")));
+  private static final Flow.Program SLOW_RELEASE =
+      (f, _) -> f.saga(() -> f.call(f.after(2, "release")), () -> f.receive("never"));
   private static final Flow.Program ORDER =
       (f, _) -> f.saga(() -> f.call("refund"), () -> f.child("c").result());
 
@@ -104,15 +106,21 @@ final class ChildScenarios {
             .hours(1)
             .cancel(MAIN),
         started("a child compensates for hours", ORDER)
-            .with(
-                "c",
-                (f, _) -> f.saga(() -> f.call(f.after(2, "release")), () -> f.receive("never")))
+            .with("c", SLOW_RELEASE)
             .hours(1)
-            .cancel(MAIN)
+            .cancel(MAIN),
+        started(
+                "the child of a race's loser compensates for hours",
+                (f, _) -> {
+                  String winner =
+                      f.race(List.of(() -> f.child("c").result(), () -> f.after(1, "late")));
+                  return f.after(5, f.call(winner));
+                })
+            .with("c", SLOW_RELEASE)
             .differs(
                 "Waiting for a cancelled child",
-                "[] [release, refund] [main=cancelled, c=cancelled]",
-                "[] [refund, release] [main=cancelled, c=cancelled]"),
+                "[] [release, late] [main=late, c=cancelled]",
+                "[] [late, release] [main=late, c=cancelled]"),
         started("a child completes despite its parent's cancellation", ORDER)
             .with("c", (f, _) -> "caught " + f.attempt(() -> f.receive("never")))
             .hours(1)

@@ -118,6 +118,16 @@ final class ControlFlowScenarios {
             .hours(1)
             .cancel(MAIN),
         started(
+                "a cancelled saga resolves a step in doubt before it compensates",
+                (f, _) ->
+                    f.saga(() -> f.call("undo"), () -> f.after(5, f.call("flaky in doubt", 2))))
+            .hours(0)
+            .cancel(MAIN)
+            .differs(
+                "Cancelling a saga's step between its attempts",
+                "[] [flaky in doubt, undo] [main=cancelled]",
+                "[] [flaky in doubt, flaky in doubt, undo] [main=cancelled]"),
+        started(
                 "termination does not compensate",
                 (f, _) -> f.saga(() -> f.call("undo"), () -> f.after(5, f.call("do"))))
             .hours(1)

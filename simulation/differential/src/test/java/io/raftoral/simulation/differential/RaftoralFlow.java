@@ -1,6 +1,7 @@
 package io.raftoral.simulation.differential;
 
 import io.raftoral.workflow.ChildWorkflow;
+import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ReplicatedVar;
@@ -54,11 +55,13 @@ final class RaftoralFlow implements Flow {
 
   @Override
   public String call(String name, int attempts) {
-    return context
-        .<String>sideEffect("call", String.class, effect -> service.call(name, effect.attempt()))
-        .withTimeout(Duration.ofMinutes(10))
-        .withRetry(RetryPolicy.exponential(attempts, Duration.ofHours(1)))
-        .call();
+    Effect<String> call =
+        context
+            .<String>sideEffect("call", String.class, each -> service.call(name, each.attempt()))
+            .withTimeout(Duration.ofMinutes(10))
+            .withRetry(RetryPolicy.exponential(attempts, Duration.ofHours(1)));
+    // With this declaration, a cancelled saga stops the retries of its step, as Temporal does.
+    return (name.endsWith("in doubt") ? call : call.rejectsLateRequests()).call();
   }
 
   @Override
