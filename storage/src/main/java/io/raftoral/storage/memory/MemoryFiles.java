@@ -173,6 +173,13 @@ public final class MemoryFiles implements WalDirectory {
       dirty.set(at / SECTOR_BYTES, (end - 1) / SECTOR_BYTES + 1);
     }
 
+    void truncate(int size) {
+      cached = Arrays.copyOf(cached, size);
+      stored = Arrays.copyOf(stored, Math.min(size, stored.length));
+      dirty.clear(Math.ceilDiv(size, SECTOR_BYTES), Integer.MAX_VALUE);
+      unwritablePages.clear(Math.ceilDiv(size, PAGE_SECTORS * SECTOR_BYTES), Integer.MAX_VALUE);
+    }
+
     void writeBack() {
       if (stored.length < cached.length) {
         stored = Arrays.copyOf(stored, cached.length);
@@ -281,6 +288,12 @@ public final class MemoryFiles implements WalDirectory {
       }
       into.put(content.cached, (int) at, count);
       return count;
+    }
+
+    @Override
+    public void truncate(long size) throws IOException {
+      requireAlive();
+      content.truncate(Math.toIntExact(size));
     }
 
     @Override

@@ -31,6 +31,9 @@ import java.util.zip.CRC32C;
  * write to a failed block. The file is synced through the descriptor that wrote it, and only then
  * renamed over the old one. This writes at most one segment, and nothing after a clean shutdown,
  * which leaves a seal: an empty record that reports the preceding one as durable.
+ *
+ * <p>A failed sync may also leave a sealed segment, if the cache has dropped the record after the
+ * seal. Recovery therefore frees the blocks behind a final seal, so that no reuse writes to them.
  */
 final class SegmentFiles {
   private static final String COUNT_FILE = "segments";
@@ -223,6 +226,10 @@ final class SegmentFiles {
         extent.next() - 1 > extent.durable() || extent.bytes() == Segment.HEADER_BYTES;
     if (rewriteInDoubt && inDoubt) {
       writeAgain(segment, content, extent);
+    } else if (rewriteInDoubt) {
+      try (Blocks blocks = open(segment)) {
+        blocks.truncate(extent.bytes());
+      }
     }
     return extent;
   }

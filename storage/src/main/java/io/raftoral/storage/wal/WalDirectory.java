@@ -52,6 +52,9 @@ public interface WalDirectory {
     /** Reads some bytes, at least one if there are any; returns how many, or -1 at the end. */
     int read(ByteBuffer into, long at) throws IOException;
 
+    /** Shortens the file, and frees the blocks behind its new end. */
+    void truncate(long size) throws IOException;
+
     /** Syncs the file's data and size. */
     void force() throws IOException;
 
@@ -124,6 +127,11 @@ public interface WalDirectory {
           @Override
           public int read(ByteBuffer into, long at) throws IOException {
             return channel.read(into, at);
+          }
+
+          @Override
+          public void truncate(long size) throws IOException {
+            channel.truncate(size);
           }
 
           @Override

@@ -178,6 +178,36 @@ class WriteAheadLogTest {
     }
   }
 
+  /** The cache may drop the failed record, which leaves a sealed file that ends in bad blocks. */
+  @Test
+  void aFileIsSafeToReuseAfterTheSyncThatExtendedItFailed() throws IOException {
+    for (int seed = 0; seed < 200; seed++) {
+      Random random = new Random(seed);
+      MemoryFiles disk = new MemoryFiles(random);
+      WriteAheadLog failing = WriteAheadLog.create(disk, "store", LIMITS, () -> {});
+      append(failing, "a".repeat(8_000 + random.nextInt(4_000)));
+      failing.sync();
+      failing.seal();
+      append(failing, "b".repeat(5_000 + random.nextInt(4_000)));
+      disk.failNextSync();
+      assertThatThrownBy(failing::sync).isInstanceOf(IOException.class);
+      disk.endProcess();
+
+      WriteAheadLog log = WriteAheadLog.open(disk, "store", LIMITS, () -> {}, 0, (_, _, _) -> {});
+      long released = log.last();
+      log.release(released);
+      String record = "c".repeat(20_000);
+      append(log, record);
+      log.sync();
+      disk.cutPower();
+
+      List<String> found = new ArrayList<>();
+      WriteAheadLog.read(
+          disk, "store", released, (_, _, payload) -> found.add(new String(payload, UTF_8)));
+      assertThat(found).as("seed " + seed).hasSize(1).containsExactly(record);
+    }
+  }
+
   /** Reopens a log repeatedly on one disk, and tracks the records that must survive. */
   private static final class CrashScenario {
     private final MemoryFiles disk;
