@@ -274,15 +274,21 @@ final class SetterlessProperties extends DelegatingDeserializer {
   }
 
   /**
-   * Counts the creator's arguments that the JSON has or that the class would write. Any other one
-   * gets a default, which need not be the sender's value. A builder can pass any number.
+   * Counts the creator's arguments whose values at the sender's construction are known. The class
+   * may have changed another one since, or not have written it. A builder can pass any number.
    */
   private int knownArguments(Set<String> passed) {
-    if (!(_delegatee instanceof BeanDeserializer bean)) {
-      return Integer.MAX_VALUE;
-    }
     Set<String> known = new HashSet<>(passed);
-    fields.written().forEach(each -> known.add(each.getName()));
+    for (BeanPropertyDefinition each : fields.written()) {
+      if (each.hasField() && !Modifier.isFinal(each.getField().getModifiers())) {
+        known.remove(each.getName());
+      } else {
+        known.add(each.getName());
+      }
+    }
+    if (!(_delegatee instanceof BeanDeserializer bean)) {
+      return known.containsAll(_delegatee.getKnownPropertyNames()) ? Integer.MAX_VALUE : 0;
+    }
     Set<String> arguments = new HashSet<>();
     bean.creatorProperties().forEachRemaining(each -> arguments.add(each.getName()));
     arguments.retainAll(known);

@@ -22,6 +22,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.annotation.JsonDeserialize;
 
 class ComputedFieldsTest {
   private static final Payloads PAYLOADS = Payloads.of(Format.NEWEST).rejectingLoss();
@@ -132,6 +133,57 @@ class ComputedFieldsTest {
     }
   }
 
+  static final class Balance {
+    public final int opening;
+    public int cents;
+
+    @JsonCreator
+    Balance(@JsonProperty("cents") int cents) {
+      this.cents = cents;
+      opening = cents;
+    }
+  }
+
+  @JsonDeserialize(builder = Gift.Builder.class)
+  static final class Gift {
+    private final boolean isWrapped;
+
+    Gift(boolean isWrapped) {
+      this.isWrapped = isWrapped;
+    }
+
+    public boolean isWrapped() {
+      return isWrapped;
+    }
+
+    static final class Builder {
+      @JsonProperty private boolean isWrapped;
+
+      Gift build() {
+        return new Gift(isWrapped);
+      }
+    }
+  }
+
+  @JsonDeserialize(builder = Order.Builder.class)
+  static final class Order {
+    public final int quantity;
+    public final int total;
+
+    Order(Builder builder) {
+      quantity = builder.quantity;
+      total = quantity * 500;
+    }
+
+    static final class Builder {
+      @JsonProperty private int quantity;
+
+      Order build() {
+        return new Order(this);
+      }
+    }
+  }
+
   record Cart(List<Line> lines) {}
 
   static String logOf(Runnable code) {
@@ -198,7 +250,11 @@ class ComputedFieldsTest {
 
   @Test
   void aFieldIsNotComputedFromAnArgumentThatTheJsonCannotHave() {
-    for (Object value : List.of(new Account(true, 2), new Account(false, 2), new Invoice(3))) {
+    Balance changed = new Balance(500);
+    changed.cents = 200;
+    for (Object value :
+        List.of(
+            new Account(true, 2), new Account(false, 2), new Invoice(3), new Gift(true), changed)) {
       byte[] json = PAYLOADS.encode("it", value.getClass(), value);
       IncomingJson.check("it", value.getClass(), json);
       assertThat(PAYLOADS.decode("it", value.getClass(), json))
@@ -209,7 +265,13 @@ class ComputedFieldsTest {
 
   @Test
   void aContradictionIsRefusedIfEachArgumentIsPassedOrWouldBeWritten() {
-    Map.of(Invoice.class, "{'quantity':3,'total':1}", Line.class, "{'total':1}")
+    Map.of(
+            Invoice.class,
+            "{'quantity':3,'total':1}",
+            Line.class,
+            "{'total':1}",
+            Order.class,
+            "{'quantity':3,'total':1}")
         .forEach((type, text) ->
             assertThatThrownBy(() -> IncomingJson.check("it", type, json(text)))
                 .hasMessageContaining("computes for field \"total\""));
