@@ -24,6 +24,9 @@ import io.raftoral.workflow.internal.wire.Request;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -175,6 +178,29 @@ class CompleteStepTest {
     var _ = cluster.client.completeStep("w", "charge", "", "b", "second");
     cluster.racing.assertResult("ab");
     assertThat(cluster.client.completeStep("w", "charge", "", "b", "second")).isEqualTo(warning);
+  }
+
+  @Test
+  void aRepeatedRequestMayHaveItsPropertiesInAnotherOrder() {
+    cluster.run(
+        type((context, _) ->
+            context
+                .<Receipt>sideEffect(
+                    "charge",
+                    Receipt.class,
+                    _ -> {
+                      throw new IllegalStateException("unavailable");
+                    })
+                .withTimeout(MINUTE)
+                .withRetry(HOURLY)
+                .call()
+                .id()));
+    SequencedMap<String, Object> receipt = new TreeMap<>(Map.of("id", "r-1", "cents", 70));
+    String warning = cluster.client.completeStep("w", "charge", "", receipt, "first");
+
+    assertThat(cluster.client.completeStep("w", "charge", "", receipt.reversed(), "first"))
+        .isEqualTo(warning);
+    cluster.racing.assertResult("r-1");
   }
 
   @ParameterizedTest

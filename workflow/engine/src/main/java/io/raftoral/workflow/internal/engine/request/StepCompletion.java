@@ -22,7 +22,6 @@ import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Format;
 import io.raftoral.workflow.internal.wire.Request;
 import io.raftoral.workflow.internal.wire.Request.CompleteStep.Response;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -145,7 +144,8 @@ record StepCompletion(
     return recorded.getValue().isEmpty()
         ? !new RequestFingerprint(recorded.getValueHash(), MessageHash.NONE)
             .summaryDiffersFrom(fingerprint())
-        : Arrays.equals(open(recorded.getValue().toByteArray()), json);
+        : !MessageHash.of(open(recorded.getValue().toByteArray()))
+            .differsFrom(MessageHash.of(json));
   }
 
   private RequestFingerprint fingerprint() {
