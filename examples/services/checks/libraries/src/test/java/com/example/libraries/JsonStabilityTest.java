@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Checks that all Jackson versions write the same bytes, because replicas compare them during a
  * rolling upgrade. {@code -Dspelling=write} regenerates the expected bytes. Use it only to add
- * values, never to change existing ones.
+ * values. The lines of a format never change, and those of requests only with a new codec.
  */
 class JsonStabilityTest {
   private static final Path EXPECTED_JSON = Path.of("src/test/resources/spelled.txt");
