@@ -37,6 +37,7 @@ public final class MemoryFiles implements WalDirectory {
 
   private boolean failNextWrite;
   private boolean failNextSync;
+  private boolean failAfterRename;
   private boolean failed;
   private int processGeneration;
 
@@ -79,10 +80,16 @@ public final class MemoryFiles implements WalDirectory {
     failNextSync = true;
   }
 
+  /** The sync that follows the next rename fails. */
+  public void failAfterRename() {
+    failAfterRename = true;
+  }
+
   /** Cancels pending write and sync faults. */
   public void repair() {
     failNextWrite = false;
     failNextSync = false;
+    failAfterRename = false;
   }
 
   /** Whether the process that uses the directory has seen an operation fail. */
@@ -147,6 +154,16 @@ public final class MemoryFiles implements WalDirectory {
   public void rename(String from, String to) throws IOException {
     names.put(to, content(from));
     names.remove(from);
+    failNextSync |= failAfterRename;
+  }
+
+  @Override
+  public void sync() throws IOException {
+    if (failNextSync) {
+      repair();
+      failed = true;
+      throw new IOException("Input/output error");
+    }
     storedNames = new TreeMap<>(names);
   }
 

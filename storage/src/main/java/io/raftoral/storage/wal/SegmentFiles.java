@@ -99,6 +99,7 @@ final class SegmentFiles {
       blocks.force();
     }
     directory.rename(file + TEMPORARY_SUFFIX, file);
+    directory.sync();
   }
 
   /**

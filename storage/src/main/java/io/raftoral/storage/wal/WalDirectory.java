@@ -39,8 +39,11 @@ public interface WalDirectory {
    */
   Blocks create(String file) throws IOException;
 
-  /** Atomically renames a file, replacing the target, and syncs the directory. */
+  /** Atomically renames a file, replacing the target. */
   void rename(String from, String to) throws IOException;
+
+  /** Makes the files' names durable. */
+  void sync() throws IOException;
 
   /** A file that is written in place. */
   interface Blocks extends AutoCloseable {
@@ -152,6 +155,10 @@ public interface WalDirectory {
       @Override
       public void rename(String from, String to) throws IOException {
         Files.move(directory.resolve(from), directory.resolve(to), StandardCopyOption.ATOMIC_MOVE);
+      }
+
+      @Override
+      public void sync() throws IOException {
         Directories.sync(directory);
       }
     };

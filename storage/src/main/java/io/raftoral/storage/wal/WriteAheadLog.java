@@ -130,6 +130,8 @@ public final class WriteAheadLog implements AutoCloseable {
       throws IOException {
     SegmentFiles files = new SegmentFiles(directory, store);
     List<SegmentFiles.Found> segments = files.find();
+    // An earlier process may have ended between renaming a file and syncing its name.
+    directory.sync();
     long last = files.replay(segments, after, visitor, true);
     WriteAheadLog log = new WriteAheadLog(files, limits, segmentEnded);
     try {

@@ -193,19 +193,41 @@ class WriteAheadLogTest {
       assertThatThrownBy(failing::sync).isInstanceOf(IOException.class);
       disk.endProcess();
 
-      WriteAheadLog log = WriteAheadLog.open(disk, "store", LIMITS, () -> {}, 0, (_, _, _) -> {});
-      long released = log.last();
-      log.release(released);
-      String record = "c".repeat(20_000);
-      append(log, record);
-      log.sync();
-      disk.cutPower();
-
-      List<String> found = new ArrayList<>();
-      WriteAheadLog.read(
-          disk, "store", released, (_, _, payload) -> found.add(new String(payload, UTF_8)));
-      assertThat(found).as("seed " + seed).hasSize(1).containsExactly(record);
+      assertReuseSurvivesPowerLoss(disk, seed);
     }
+  }
+
+  @Test
+  void aFileIsSafeToReuseAfterTheSyncOfItsRenamingFailed() throws IOException {
+    for (int seed = 0; seed < 20; seed++) {
+      MemoryFiles disk = new MemoryFiles(new Random(seed));
+      append(WriteAheadLog.create(disk, "store", LIMITS, () -> {}), "in doubt");
+      disk.endProcess();
+      disk.failAfterRename();
+      assertThatThrownBy(() -> reopen(disk)).isInstanceOf(IOException.class);
+      disk.endProcess();
+
+      assertReuseSurvivesPowerLoss(disk, seed);
+    }
+  }
+
+  private static WriteAheadLog reopen(MemoryFiles disk) throws IOException {
+    return WriteAheadLog.open(disk, "store", LIMITS, () -> {}, 0, (_, _, _) -> {});
+  }
+
+  private static void assertReuseSurvivesPowerLoss(MemoryFiles disk, int seed) throws IOException {
+    WriteAheadLog log = reopen(disk);
+    long released = log.last();
+    log.release(released);
+    String record = "c".repeat(20_000);
+    append(log, record);
+    log.sync();
+    disk.cutPower();
+
+    List<String> found = new ArrayList<>();
+    WriteAheadLog.read(
+        disk, "store", released, (_, _, payload) -> found.add(new String(payload, UTF_8)));
+    assertThat(found).as("seed " + seed).hasSize(1).containsExactly(record);
   }
 
   /** Reopens a log repeatedly on one disk, and tracks the records that must survive. */
@@ -235,8 +257,10 @@ class WriteAheadLogTest {
         log = WriteAheadLog.create(disk, "store", LIMITS, () -> {});
         return;
       }
-      if (random.nextInt(8) == 0) {
-        disk.failNextSync();
+      switch (random.nextInt(8)) {
+        case 0 -> disk.failNextSync();
+        case 1 -> disk.failAfterRename();
+        default -> {}
       }
       List<String> found = new ArrayList<>(appended.subList(0, releasedCount));
       try {
@@ -273,7 +297,8 @@ class WriteAheadLogTest {
           case 1 -> disk.failNextSync();
           default -> {}
         }
-        String record = name + ", record " + i + " " + "x".repeat(random.nextInt(700));
+        String record =
+            name + ", record " + i + " " + "x".repeat(random.nextInt(i % 4 == 0 ? 20_000 : 700));
         appended.add(record);
         append(openLog, record);
         if (random.nextInt(3) > 0) {
