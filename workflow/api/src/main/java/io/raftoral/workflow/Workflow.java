@@ -203,6 +203,8 @@ public final class Workflow {
   /**
    * How the task for one input of {@link #allSettled} has ended.
    *
+   * @param <A> the type of the input
+   * @param <T> the type of the result
    * @param result null if the task has failed
    * @param failure null if the task has succeeded
    */
