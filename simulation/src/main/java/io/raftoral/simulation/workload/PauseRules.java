@@ -5,9 +5,14 @@ import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.internal.engine.state.model.Applied;
 import io.raftoral.workflow.internal.engine.state.model.Command;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
+import io.raftoral.workflow.internal.engine.state.model.RunHead;
+import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
 
 /** Follows the pauses of {@link OperatedWorkflow} in log order. */
 final class PauseRules {
@@ -17,6 +22,9 @@ final class PauseRules {
 
   /** The runs whose current step has become due during the current pause. */
   private final Set<Long> dueInPause = new HashSet<>();
+
+  /** The end of each pause, by its start. The current one never ends. */
+  private final NavigableMap<Long, Long> periodsMs = new TreeMap<>();
 
   private long pauseIndex = NOT_PAUSED;
   private boolean holdsSteps;
@@ -31,10 +39,12 @@ final class PauseRules {
     if (step.command() instanceof Command.PauseType change) {
       holdsSteps = true;
       if (change.request().resume()) {
+        periodsMs.replaceAll((_, endMs) -> Math.min(endMs, step.meta().clockMs()));
         pauseIndex = NOT_PAUSED;
         dueInPause.clear();
       } else if (pauseIndex == NOT_PAUSED) {
         pauseIndex = index;
+        periodsMs.put(step.meta().clockMs(), RunHead.NEVER / 2);
       }
     }
     if (!holdsSteps) {
@@ -69,6 +79,21 @@ final class PauseRules {
   /** Whether the type is paused, or its held steps have not all been released. */
   boolean holdsSteps() {
     return holdsSteps;
+  }
+
+  /** Returns when a run times out, given that paused time does not count. */
+  long deadlineMs(RunInfo run) {
+    long deadlineMs = run.origin().deadlineMs();
+    if (!run.type().equals(OperatedWorkflow.TYPE) || deadlineMs == RunInfo.Origin.NO_DEADLINE) {
+      return deadlineMs;
+    }
+    long fromMs = deadlineMs - run.origin().timeoutMs();
+    for (Map.Entry<Long, Long> pause : periodsMs.entrySet()) {
+      if (pause.getKey() < deadlineMs) {
+        deadlineMs += Math.max(0, pause.getValue() - Math.max(pause.getKey(), fromMs));
+      }
+    }
+    return deadlineMs;
   }
 
   /** Returns until when a pause may have delayed a step; 0 if there has been none. */
