@@ -20,8 +20,6 @@
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-client</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-internal-client</artifactId><scope>provided</scope></dependency>
-    <!-- An application's module-info.java must require it. -->
-    <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId><scope>test</scope></dependency>

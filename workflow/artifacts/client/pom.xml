@@ -24,8 +24,6 @@
     <!-- Nearer to the application than the version that the implementation is compiled against, so Maven selects it. -->
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-weaver</artifactId><scope>provided</scope></dependency>
-    <!-- An application's module-info.java must require it, on behalf of these automatic modules. -->
-    <dependency><groupId>io.netty</groupId><artifactId>netty-handler</artifactId></dependency>
   </dependencies>
   <build>
     <plugins>
