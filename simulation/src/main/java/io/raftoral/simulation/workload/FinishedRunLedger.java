@@ -37,6 +37,7 @@ final class FinishedRunLedger {
   private final long retentionMs;
   private final Map<Long, Long> endedMs = new HashMap<>();
   private final Map<Long, Long> createdMs = new HashMap<>();
+  private final Map<Long, Integer> journalFormats = new HashMap<>();
   private final Map<Long, Boolean> removed = new HashMap<>();
   private final Map<Long, String> ids = new HashMap<>();
   private final Map<String, Long> newestRunById = new HashMap<>();
@@ -86,6 +87,10 @@ final class FinishedRunLedger {
           && endedMs.getOrDefault(run(before), Long.MAX_VALUE) > clockMs - retentionMs) {
         reportEarlyDeletion(node, "the id " + key.workflowId() + " of run " + run(before));
       }
+    } else if (key.isRunInfo() && value != null) {
+      // A restart keeps the rules of the journal that it copies.
+      journalFormats.put(
+          key.run(), RecordCodec.decodeInfo(key.run(), value).rules().journalFormat());
     } else if (key.isRunHead()) {
       if (value != null) {
         RunHead head = RecordCodec.head(value);
@@ -131,7 +136,7 @@ final class FinishedRunLedger {
   }
 
   /** Reads the newest run of an ID, whose end this node has applied. */
-  static Finished finished(WorkflowEngine engine, RunEnd end) {
+  Finished finished(WorkflowEngine engine, RunEnd end) {
     String id = end.workflowId();
     RunDescription run = Objects.requireNonNull(engine.views().describe(id));
     List<HistoryEntry> journal = new ArrayList<>();
@@ -142,7 +147,7 @@ final class FinishedRunLedger {
       token = page.nextPageToken();
     } while (!token.isEmpty());
     String input = run.input().substring(1, run.input().length() - 1);
-    return new Finished(run.summary(), input, journal, end.format());
+    return new Finished(run.summary(), input, journal, journalFormats.getOrDefault(end.run(), 0));
   }
 
   /** Returns the latest end of a workflow with this ID, or null. */

@@ -386,7 +386,7 @@ final class WorkflowClient {
    * it.
    */
   private Finished readFinishedRun(WorkflowEngine engine, RunEnd end, int node) {
-    Finished run = FinishedRunLedger.finished(engine, end);
+    Finished run = finishedRuns.finished(engine, end);
     for (HistoryEntry entry : run.journal()) {
       if (entry.kind().equals("child-start") && entry.name().endsWith("T")) {
         RunDescription child = engine.views().describe(entry.name());
