@@ -11,6 +11,19 @@ import java.nio.file.Path;
 /** Runs test classes on the jars of a release, in another JVM. */
 public record ReleasedJars(String version) {
   private static final String CLASSES = "released-classes";
+  private static final String LIBRARIES = "released-libraries";
+
+  /** Fetches a library, which {@link #run} then prefers to today's version in that directory. */
+  static void useLibrary(String coordinates, Path directory)
+      throws IOException, InterruptedException {
+    execute(
+        directory,
+        Path.of("../../mvnw").toAbsolutePath().toString(),
+        "--non-recursive",
+        "dependency:copy",
+        "-Dartifact=" + coordinates,
+        "-DoutputDirectory=" + directory.resolve(LIBRARIES));
+  }
 
   /** Compiles a class that needs the release's internals, so that {@link #run} finds it. */
   public void compile(Path source, Path directory) throws IOException, InterruptedException {
@@ -59,6 +72,7 @@ public record ReleasedJars(String version) {
     return String.join(
         File.pathSeparator,
         jars(directory) + "/*",
+        directory.resolve(LIBRARIES) + "/*",
         directory.resolve(CLASSES).toString(),
         System.getProperty("java.class.path"));
   }
