@@ -48,7 +48,7 @@ class UnhappyPathsIT {
     if (release.equals("0.6.0")) {
       // The control: 0.7.0 accepted the first value, and reworded the refusal of the second.
       // Its replay calls a method that today's RocksDB lacks.
-      ReleasedJars.useLibrary("org.rocksdb:rocksdbjni:9.8.4", directory);
+      ReleasedJars.useLibrary("org.rocksdb:rocksdbjni:11.8.1", directory);
       new ReleasedJars("0.7.0").run("UnhappyPathsIT$ReleasedReplay", format, directory);
       List<String> failures = Files.readAllLines(directory.resolve(FAILURES));
       System.out.println("0.7.0 cannot replay " + failures.size() + " runs of 0.6.0");
