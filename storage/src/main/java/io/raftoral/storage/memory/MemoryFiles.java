@@ -38,6 +38,7 @@ public final class MemoryFiles implements WalDirectory {
   private boolean failNextWrite;
   private boolean failNextSync;
   private boolean failAfterRename;
+  private boolean failDirectorySync;
   private boolean failed;
   private int processGeneration;
 
@@ -75,12 +76,12 @@ public final class MemoryFiles implements WalDirectory {
     failNextWrite = true;
   }
 
-  /** The next sync fails. */
+  /** The next sync of a file fails. */
   public void failNextSync() {
     failNextSync = true;
   }
 
-  /** The sync that follows the next rename fails. */
+  /** The directory's sync after the next rename fails. */
   public void failAfterRename() {
     failAfterRename = true;
   }
@@ -90,6 +91,7 @@ public final class MemoryFiles implements WalDirectory {
     failNextWrite = false;
     failNextSync = false;
     failAfterRename = false;
+    failDirectorySync = false;
   }
 
   /** Whether the process that uses the directory has seen an operation fail. */
@@ -154,12 +156,12 @@ public final class MemoryFiles implements WalDirectory {
   public void rename(String from, String to) throws IOException {
     names.put(to, content(from));
     names.remove(from);
-    failNextSync |= failAfterRename;
+    failDirectorySync = failAfterRename;
   }
 
   @Override
   public void sync() throws IOException {
-    if (failNextSync) {
+    if (failDirectorySync) {
       repair();
       failed = true;
       throw new IOException("Input/output error");
