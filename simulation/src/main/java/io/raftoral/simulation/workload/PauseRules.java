@@ -7,6 +7,7 @@ import io.raftoral.workflow.internal.engine.state.model.Command;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
 import io.raftoral.workflow.internal.engine.state.model.RunHead;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,8 @@ final class PauseRules {
 
   /** The end of each pause, by its start. The current one never ends. */
   private final NavigableMap<Long, Long> periodsMs = new TreeMap<>();
+
+  private final Map<Long, Long> sleptUntilMsByRun = new HashMap<>();
 
   private long pauseIndex = NOT_PAUSED;
   private boolean holdsSteps;
@@ -94,6 +97,18 @@ final class PauseRules {
       }
     }
     return deadlineMs;
+  }
+
+  /**
+   * Returns until when a run was seen in the two-minute sleep that a pause allows, or 0. A
+   * resumption wakes no run, so it may notice its timeout only then.
+   */
+  long sleptUntilMs(RunRules.Run run, long nowMs) {
+    long sinceMs = run.head.wakeMs() - 120_000;
+    if (run.head.isAsleep() && sinceMs <= nowMs && periodsMs.floorKey(sinceMs) != null) {
+      sleptUntilMsByRun.put(run.info.run(), nowMs);
+    }
+    return sleptUntilMsByRun.getOrDefault(run.info.run(), 0L);
   }
 
   /** Returns until when a pause may have delayed a step; 0 if there has been none. */

@@ -283,10 +283,7 @@ public final class ReferenceState implements ReferenceModel {
       if (!run.head.requests().timedOut()) {
         long deadlineMs = Math.max(pauses.deadlineMs(run.info), run.info.startedMs());
         long delayedUntilMs = finishing.delayUntilMs(run.info.run());
-        if (run.head.isAsleep() && pauses.delayUntilMs(cluster.nowMs()) >= run.info.startedMs()) {
-          // A resumption wakes no run, so one that sleeps may notice its timeout two minutes late.
-          deadlineMs += Math.clamp(run.head.wakeMs() - deadlineMs, 0, 120_000);
-        }
+        deadlineMs = Math.max(deadlineMs, pauses.sleptUntilMs(run, cluster.nowMs()));
         checkDeadline(Math.max(deadlineMs, delayedUntilMs), limitMs, "a run to time out", run);
         if (deadlineMs <= cluster.nowMs()) {
           // An overdue run handles no signal or timer until its timeout is applied, which can

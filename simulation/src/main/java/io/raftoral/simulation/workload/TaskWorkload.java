@@ -232,11 +232,14 @@ final class TaskWorkload implements SimWorker.Environment {
     }
   }
 
-  /** A clock that jumps by a day makes an unanswered task wait for an operator. */
+  /** If the clock jumps by a day, an unanswered task with a shorter timeout needs an operator. */
   private static boolean waitsForExpiredKey(RunDescription run) {
     Instant dayLater = run.summary().startedAt().plus(Duration.ofDays(1));
-    return run.activities().stream()
-        .anyMatch(each -> each.error().contains("KeyExpired") && dayLater.isBefore(each.since()));
+    return run.input().matches(".*(t|OVERDUE|UNHANDLED).*")
+        && run.activities().stream()
+            .filter(each -> each.kind().equals("retry") && each.until() == null)
+            .anyMatch(
+                each -> each.error().contains("KeyExpired") && dayLater.isBefore(each.since()));
   }
 
   private void createQueue(WorkflowEngine engine) {
