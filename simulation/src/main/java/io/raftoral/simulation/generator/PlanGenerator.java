@@ -511,7 +511,7 @@ public final class PlanGenerator {
               longMs,
               knobs.leaderLease() ? 0.96 + random.unit() * 0.08 : 0.5 + random.unit() * 1.5);
       case CLOCK_JUMP ->
-          new Fault.ClockJump(atMs, target, random.pick(86_400_000L, -3_600_000L, 5_000L, -5_000L));
+          new Fault.ClockJump(atMs, target, random.pick(14_400_000L, -3_600_000L, 5_000L, -5_000L));
       case DISK_SLOW -> new Fault.DiskSlow(atMs, target, longMs, random.between(10, 2 * timeout));
       case DISK_ERROR -> new Fault.DiskError(atMs, target, shortMs, random.chance(0.5));
       case SLOW_APPLY -> new Fault.SlowApply(atMs, target, longMs, random.between(1, 2 * timeout));

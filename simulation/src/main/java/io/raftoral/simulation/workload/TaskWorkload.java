@@ -26,7 +26,6 @@ import io.raftoral.workflow.internal.wire.TaskExecution;
 import io.raftoral.workflow.internal.worker.WorkerBuilder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -205,20 +204,6 @@ final class TaskWorkload implements SimWorker.Environment {
             "each task to have an outcome of its own executions",
             status + ": " + run.failureMessage());
       }
-    } else if (waitsForExpiredKey(run)) {
-      var _ =
-          engine
-              .requests()
-              .execute(
-                  new Request.DecideStep(
-                      id,
-                      "confirm" + world.nowNanos(),
-                      "",
-                      false,
-                      run.summary().run(),
-                      "",
-                      Request.DecideStep.OPEN_RUN,
-                      true));
     } else if (!healed && random.chance(0.01)) {
       askedToEnd.add(id);
       var _ =
@@ -230,16 +215,6 @@ final class TaskWorkload implements SimWorker.Environment {
       var _ =
           engine.requests().execute(new Request.Cancel(id, "cancel", "no longer needed", false));
     }
-  }
-
-  /** If the clock jumps by a day, an unanswered task with a shorter timeout needs an operator. */
-  private static boolean waitsForExpiredKey(RunDescription run) {
-    Instant dayLater = run.summary().startedAt().plus(Duration.ofDays(1));
-    return run.input().matches(".*(t|OVERDUE|UNHANDLED).*")
-        && run.activities().stream()
-            .filter(each -> each.kind().equals("retry") && each.until() == null)
-            .anyMatch(
-                each -> each.error().contains("KeyExpired") && dayLater.isBefore(each.since()));
   }
 
   private void createQueue(WorkflowEngine engine) {

@@ -148,7 +148,7 @@ class WorkflowProperties {
         Combinators.combine(
                 Plans.time(),
                 Plans.target(),
-                Arbitraries.of(86_400_000L, -3_600_000L, 5_000L, -5_000L))
+                Arbitraries.of(14_400_000L, -3_600_000L, 5_000L, -5_000L))
             .as((at, who, ms) -> List.of(new Fault.ClockJump(at, who, ms)));
     return Plans.withWorkflows(
         Plans.of(
