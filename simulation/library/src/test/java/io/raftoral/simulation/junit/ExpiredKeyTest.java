@@ -12,10 +12,12 @@ import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RetryLaterException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -105,6 +107,38 @@ class ExpiredKeyTest {
 
       assertThat(statusAfter(cluster, ofHours(1))).isEqualTo(RunStatus.RUNNING);
       assertThat(service.ledger).containsExactly("charge");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"23, 1, COMPLETED", "25, 1, RUNNING", "25, 24, COMPLETED"})
+  void aTaskIsHeldAfterADayUnlessItsTimeoutAllowsOne(
+      int hours, int timeoutHours, RunStatus status) {
+    TaskType<String, String> task =
+        TaskType.of("charge", String.class, String.class).withTimeout(ofHours(timeoutHours));
+    AtomicInteger requests = new AtomicInteger();
+    try (VirtualCluster cluster = start(context -> context.task(task, ""))) {
+      var _ =
+          cluster
+              .client()
+              .worker()
+              .handle(
+                  task,
+                  (_, _) -> {
+                    if (requests.incrementAndGet() == 1) {
+                      throw new IOException("reset");
+                    }
+                    return "charged";
+                  })
+              .start();
+      cluster.advance(ofMillis(200));
+      assertThat(requests).hasValue(1);
+      cluster.client().pauseType("w");
+      cluster.advance(ofHours(hours));
+      cluster.client().resumeType("w");
+
+      assertThat(statusAfter(cluster, ofMinutes(5))).isEqualTo(status);
+      assertThat(requests).hasValue(status == RunStatus.COMPLETED ? 2 : 1);
     }
   }
 
