@@ -18,6 +18,7 @@ import java.util.TreeMap;
 /** Follows the pauses of {@link OperatedWorkflow} in log order. */
 final class PauseRules {
   static final long NOT_PAUSED = -1;
+  static final long SLEEP_MS = 120_000;
 
   private final ReferenceState.Rule rule;
 
@@ -104,7 +105,7 @@ final class PauseRules {
    * resumption wakes no run, so it may notice its timeout only then.
    */
   long sleptUntilMs(RunRules.Run run, long nowMs) {
-    long sinceMs = run.head.wakeMs() - 120_000;
+    long sinceMs = run.head.wakeMs() - SLEEP_MS;
     if (run.head.isAsleep() && sinceMs <= nowMs && periodsMs.floorKey(sinceMs) != null) {
       sleptUntilMsByRun.put(run.info.run(), nowMs);
     }

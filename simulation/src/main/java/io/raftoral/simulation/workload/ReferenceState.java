@@ -283,7 +283,8 @@ public final class ReferenceState implements ReferenceModel {
       if (!run.head.requests().timedOut()) {
         long deadlineMs = Math.max(pauses.deadlineMs(run.info), run.info.startedMs());
         long delayedUntilMs = finishing.delayUntilMs(run.info.run());
-        deadlineMs = Math.max(deadlineMs, pauses.sleptUntilMs(run, cluster.nowMs()));
+        long sleptUntilMs = pauses.sleptUntilMs(run, cluster.nowMs());
+        deadlineMs += Math.clamp(sleptUntilMs - deadlineMs, 0, PauseRules.SLEEP_MS);
         checkDeadline(Math.max(deadlineMs, delayedUntilMs), limitMs, "a run to time out", run);
         if (deadlineMs <= cluster.nowMs()) {
           // An overdue run handles no signal or timer until its timeout is applied, which can

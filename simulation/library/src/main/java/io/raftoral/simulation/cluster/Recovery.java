@@ -44,8 +44,8 @@ final class Recovery {
     if (random.chance(0.3) && !checks.wasBootstrappedAgain()) {
       keepOnlyAQuorum(random);
     }
-    // Workflow time never goes back. If clocks were reset after jumping a day ahead, workflows
-    // would sleep for a day.
+    // Workflow time never goes back. If clocks were reset after jumping hours ahead, workflows
+    // would sleep for hours.
     long aheadMs = 0;
     for (int id = 1; cluster.engines() != null && id <= cluster.nodes(); id++) {
       aheadMs = Math.max(aheadMs, cluster.node(id).clock.furthestOffsetMs());
