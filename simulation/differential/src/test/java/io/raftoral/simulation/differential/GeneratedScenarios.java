@@ -47,6 +47,15 @@ final class GeneratedScenarios {
     Program program = Programs.of(seed, MAIN, HANDLER);
     String name = "seed " + seed + " " + program.main() + " " + program.handler();
     Flow.Program code = (flow, _) -> new GeneratedScenarios(flow).run(program);
+    Scenario later =
+        Scenario.started(name + ", cancelled later", code).hours(1).cancel(Scenario.MAIN);
+    if (seed == 16) {
+      // The saga's second step is between its attempts, and compensateWith covers only the first.
+      later.differs(
+          "Cancelling a saga's step between its attempts",
+          "[] [flaky run/0a/2, flaky run/0b/0, flaky run/0b/0, refund run/0b, run/0a/1] [main=cancelled]",
+          "[] [flaky run/0a/2, flaky run/0a/2, run/0a/1] [main=cancelled]");
+    }
     return Stream.of(
             Scenario.started(name + ", signalled", code)
                 .hours(0)
@@ -56,7 +65,7 @@ final class GeneratedScenarios {
                 .hours(0)
                 .query(),
             Scenario.started(name + ", cancelled", code).hours(0).cancel(Scenario.MAIN),
-            Scenario.started(name + ", cancelled later", code).hours(1).cancel(Scenario.MAIN))
+            later)
         .map(Scenario::generated);
   }
 
